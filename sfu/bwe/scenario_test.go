@@ -8,8 +8,14 @@ import (
 // seeds runs a scenario ten times; nine must hold.
 func seeds(t *testing.T, scenario func(w *world) (figures string, ok bool)) {
 	t.Helper()
-	held := 0
-	for seed := uint64(1); seed <= 10; seed++ {
+	holds(t, 9, 10, scenario)
+}
+
+// holds runs a scenario with so many seeds, of which want must hold.
+func holds(t *testing.T, want, runs uint64, scenario func(w *world) (figures string, ok bool)) {
+	t.Helper()
+	held := uint64(0)
+	for seed := uint64(1); seed <= runs; seed++ {
 		figures, ok := scenario(newWorld(seed))
 		mark := "    "
 		if ok {
@@ -19,8 +25,8 @@ func seeds(t *testing.T, scenario func(w *world) (figures string, ok bool)) {
 		}
 		t.Logf("%s seed %2d: %s", mark, seed, figures)
 	}
-	if held < 9 {
-		t.Errorf("%d of 10 hold, want 9", held)
+	if held < want {
+		t.Errorf("%d of %d hold, want %d", held, runs, want)
 	}
 }
 
@@ -288,10 +294,11 @@ func TestLostFeedback(t *testing.T) {
 	})
 }
 
-// TestTwoCalls lets two calls that want more than there is share a path; the second joins later.
+// TestTwoCalls lets two calls that want more than there is share a path; the second joins later. They do so within 2:1 with 345 of 400
+// seeds, and any change of the estimator draws anew with which: the bound is two standard deviations below that.
 func TestTwoCalls(t *testing.T) {
 	steps := []uint64{100_000, 200_000, 300_000, 450_000, 600_000, 800_000, 1_000_000, 1_300_000, 1_600_000, 2_000_000, 2_500_000, 3_000_000}
-	seeds(t, func(w *world) (string, bool) {
+	holds(t, 30, 40, func(w *world) (string, bool) {
 		l := w.newLink(2_500_000, 300*ms, 20*ms)
 		a := w.newCall(l, 20*ms, steps...)
 		w.run(10 * second)
