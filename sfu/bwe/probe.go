@@ -61,6 +61,8 @@ type prober struct {
 	burstBytes          int
 	got, gotFirst, lost int
 	firstGot, lastGot   int64
+	leadGot             int64 // when the very first packet came
+	leadBytes           int
 	headLeast, endLeast int64 // delay in its first and last third
 }
 
@@ -188,6 +190,7 @@ func (p *prober) arrived(id ProbeID, sent, arrival int64, size int) {
 	}
 	if p.got == 0 {
 		p.firstGot, p.lastGot = arrival, arrival
+		p.leadGot, p.leadBytes = arrival, size
 	}
 	if sent-p.firstSent < probeBurst {
 		p.gotFirst += size
@@ -229,10 +232,18 @@ func (p *prober) judge(now, patience int64, spread float64) (rate float64, full,
 		queue, over := max(p.endLeast-p.headLeast, 0), 2*p.length()/3000
 		rate = max(rate, left*float64(over)/float64(over+queue))
 	}
-	if full = rate > 0.9*left; full {
-		return min(p.rate, float64(p.sent-p.burstBytes)*8e6/float64(max(p.burstSent-p.firstSent, 1))), true, true
+	if rate <= 0.9*left {
+		return rate, false, true
 	}
-	return rate, false, true
+	tried := min(p.rate, float64(p.sent-p.burstBytes)*8e6/float64(max(p.burstSent-p.firstSent, 1)))
+	// Where the first burst was a whole picture, what followed left more slowly than was tried, and may have come as fast behind a
+	// queue that the picture had made. Then all of it took longer to come than to leave.
+	if took := p.lastGot - p.leadGot; took > p.lastSent-p.firstSent+probeQuantum/1000 {
+		if all := max(rate, float64(p.got-p.leadBytes)*8e6/float64(took)); all <= 0.9*tried {
+			return all, false, true
+		}
+	}
+	return tried, true, true
 }
 
 // judgeProbe makes the target of what a probe has shown.

@@ -588,3 +588,21 @@ func TestCameraBesideSlides(t *testing.T) {
 		}
 	}
 }
+
+// Probes that begin with a picture, which leaves in one go, prove no more than the link carries: a layer that it has no room for is
+// never tried.
+func TestProbesProveNoMoreThanThereIs(t *testing.T) {
+	for _, link := range []int64{1400e3, 1500e3, 1600e3, 1700e3} {
+		k := newCall(t, link, 150e3, 1000e3, 2000e3)
+		k.p.delay, k.p.back = 50*ms, 50*ms
+		k.run(5*sec, nil)
+		most := uint64(0)
+		k.run(40*sec, func() bool {
+			most = max(most, k.c.peer.Estimate())
+			return false
+		})
+		if most > uint64(link)*6/5 {
+			t.Errorf("a link of %d bit/s is taken for one of %d", link, most)
+		}
+	}
+}
