@@ -16,6 +16,7 @@ type LegConfig struct {
 	Kind    rtp.Kind
 	SSRC    uint32
 	RTXSSRC uint32
+	FECSSRC uint32
 	// Start is the first sequence number, below 2^15 so that a receiver that misses the first packets guesses the rollover
 	// counter right (RFC 3711 §3.3.1). Timestamp is the first timestamp.
 	Start     uint16
@@ -26,6 +27,7 @@ type LegConfig struct {
 type CodecMap struct {
 	Codec            rtp.Codec
 	PayloadType, RTX uint8 // RTX 0: not negotiated
+	FEC              uint8 // of FlexFEC, the same for all codecs of a section; 0: not negotiated
 }
 
 // Leg sends one track at a time to one receiver under a constant SSRC.
@@ -35,11 +37,13 @@ type Leg struct {
 	mid    []byte
 	ssrc   uint32
 	rtx    uint32
+	fec    uint32
 	codecs []CodecMap
 
 	track  *Track
 	stream *transport.Stream
 	repair *transport.Stream
+	parity *parity // nil but on long links that lose much
 
 	num       numbering
 	sel       layer.Selector
@@ -53,6 +57,7 @@ type Leg struct {
 	lastTS    uint32
 	lastAt    int64
 	repairSeq int64       // last number of the retransmission stream
+	paritySeq int64       // and of the FlexFEC stream
 	clock     int64       // clock rate of what was sent last
 	waiting   int64       // since when it waits for a key frame; 0: it does not
 	resent    *[64]resent // made when something is asked for again, which most legs never are
@@ -86,8 +91,9 @@ func newSelector() (s layer.Selector) {
 func (p *Peer) NewLeg(cfg LegConfig) *Leg {
 	start := int64(cfg.Start & 0x7fff)
 	l := &Leg{
-		peer: p, kind: cfg.Kind, mid: []byte(cfg.MID), ssrc: cfg.SSRC, rtx: cfg.RTXSSRC,
-		num: numbering{highest: start}, sel: newSelector(), view: View{Pixels: unknownPixels}, lastTS: cfg.Timestamp, repairSeq: start,
+		peer: p, kind: cfg.Kind, mid: []byte(cfg.MID), ssrc: cfg.SSRC, rtx: cfg.RTXSSRC, fec: cfg.FECSSRC,
+		num: numbering{highest: start}, sel: newSelector(), view: View{Pixels: unknownPixels}, lastTS: cfg.Timestamp,
+		repairSeq: start, paritySeq: start,
 	}
 	p.legs = append(p.legs, l)
 	return l
@@ -331,7 +337,10 @@ func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
 	id := l.peer.transmitted(l.ssrc, number, len(hdr)+len(payload), bwe.NoProbe, now)
 	if now < l.lossyUntil && l.kind == rtp.KindVideo {
 		l.copied(id, number, now)
-		if stamp.Marker(&p.info) && !l.peer.out.narrow(now) {
+		patch.Apply(payload)
+		protected := inOrder && l.protect(hdr, payload, now)
+		patch.Undo(payload)
+		if !protected && stamp.Marker(&p.info) && !l.peer.out.narrow(now) {
 			l.echo(number, now)
 		}
 	}

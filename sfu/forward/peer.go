@@ -295,7 +295,7 @@ func (p *Peer) tick(now int64) int64 {
 		}
 	}
 	p.sendEchoes(now)
-	next = min(next, p.pump(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
+	next = min(next, p.pump(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
 	if p.reportAt <= now {
 		p.reportAt = transport.Coarse(now + reportInterval - transport.Grain/2)
 		if !p.sendReports(now) {

@@ -39,7 +39,7 @@ func (c *client) redundantAudio(mid string, ssrc uint32) (*forward.Track, *sourc
 }
 
 // Redundant sound goes to receivers that lose something and take it, for a while. All others get the sound itself, and those who
-// cannot have that, because it is encrypted, get the packet as it is or nothing.
+// cannot have that, because it is encrypted, get the packet as it is or nothing (C4).
 func TestRedundancy(t *testing.T) {
 	r := newRig(t)
 	a, b, c, d := r.join(1, theirs), r.join(2, ours), r.join(3, ours), r.join(4, ours)

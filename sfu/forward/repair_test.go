@@ -129,7 +129,7 @@ func TestNoNACK(t *testing.T) {
 }
 
 // A receiver's request is answered over its retransmission stream: the leg's payload type and extensions, the original number, the
-// original timestamp and content.
+// original timestamp and content (C4).
 func TestRepairToReceiver(t *testing.T) {
 	r := newRig(t)
 	a, c := r.join(1, theirs), r.join(2, ours)

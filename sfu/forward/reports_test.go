@@ -12,7 +12,7 @@ import (
 )
 
 // However many receivers ask, and in whatever way, a publisher is asked for one key frame in 500 ms; one more asks for all who
-// asked since.
+// asked since (C4).
 func TestKeyRequestsBecomeOne(t *testing.T) {
 	r := newRig(t)
 	a := r.join(1, theirs)

@@ -411,13 +411,13 @@ func (c *client) audio(mid string, ssrc uint32) (*forward.Track, *source) {
 	return t, c.source(ssrc, 0, opus)
 }
 
-// slot adds a leg. Its SSRC is 1000 and a number, that of retransmissions 2000 and the number.
+// slot adds a leg. Its SSRC is 1000 and a number, that of retransmissions 2000 and the number, that of parity 3000.
 func (c *client) slot(n uint32, kind rtp.Kind, codecs ...forward.CodecMap) *forward.Leg {
 	cfg := forward.LegConfig{
 		MID: "s", Kind: kind, SSRC: 1000 + n, Start: uint16(32760), Timestamp: math.MaxUint32 - 1000,
 	}
 	if kind == rtp.KindVideo {
-		cfg.RTXSSRC = 2000 + n
+		cfg.RTXSSRC, cfg.FECSSRC = 2000+n, 3000+n
 	}
 	l := c.peer.NewLeg(cfg)
 	l.SetCodecs(codecs)

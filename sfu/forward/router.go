@@ -69,6 +69,8 @@ type Counters struct {
 	Retransmitted         uint64 // packets sent again on request
 	Echoed                uint64 // and once more, on links that lose much
 	Noticed               uint64 // packets there that were found lost before anybody asked for them
+	Parity                uint64 // FlexFEC packets sent, on long links that lose much
+	ParityDropped         uint64 // and not sent for want of room
 	RetransmitMissed      uint64 // requests that were not answered: the packet is kept no more or of no use, there is no RTX, or too much is asked for
 	RetransmitHeld        uint64 // requests that waited for room on the receiver's link
 	Recovered             uint64 // packets that came by retransmission from the publisher

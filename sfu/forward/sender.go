@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
@@ -38,6 +39,7 @@ type sender struct {
 	told    int64          // when the last one came
 	full    int64          // when a queue of ours stood on the path last; 0: never
 	pace    pacer
+	parity  allowance
 	probes  uint8   // packets of the history that the last probes have used
 	adaptAt int64   // when layers may be shared out anew
 	repairs int     // packets that may be sent again before more is sent
@@ -363,7 +365,6 @@ func (p *Peer) adapt(now int64) {
 	}
 	a := bwe.Allocate(budget, r.streams, r.choice[:len(r.streams)])
 	draining := p.out.est.Draining()
-	p.out.est.Want(a.Need, now)
 	// While the link settles some more is shown than it is known to carry; later on one picture, if it is not much too large, rather
 	// than none.
 	shown := 0
@@ -397,6 +398,7 @@ func (p *Peer) adapt(now int64) {
 		}
 		o.leg.sel.SetTarget(t)
 	}
+	p.out.est.Want(cmp.Or(a.Need, p.allowParity(budget, a.Used, now)), now)
 	clear(r.offered)
 }
 

@@ -60,7 +60,7 @@ type LayerState struct {
 type LegState struct {
 	MID             string
 	Kind            rtp.Kind
-	SSRC, RTX       uint32
+	SSRC, RTX, FEC  uint32
 	Codecs          []CodecMap
 	Layer           int   // of the track that is shown; -1: waits for a packet to start from
 	First           int64 // leg's number from which on Offset holds
@@ -71,6 +71,7 @@ type LegState struct {
 	LastTS          uint32
 	Age             int64 // nanoseconds since the last packet, -1: there was none
 	RepairSeq       int64
+	ParitySeq       int64
 	Packets, Octets uint32
 	Selection       layer.State
 	Target          layer.Target
@@ -124,6 +125,7 @@ func (s *LegState) Code(c *plain.Coder) {
 	plain.Int(c, &s.Kind)
 	plain.Int(c, &s.SSRC)
 	plain.Int(c, &s.RTX)
+	plain.Int(c, &s.FEC)
 	plain.List(c, &s.Codecs, codeCodec)
 	plain.Int(c, &s.Layer)
 	plain.Int(c, &s.First)
@@ -134,6 +136,7 @@ func (s *LegState) Code(c *plain.Coder) {
 	plain.Int(c, &s.LastTS)
 	plain.Int(c, &s.Age)
 	plain.Int(c, &s.RepairSeq)
+	plain.Int(c, &s.ParitySeq)
 	plain.Int(c, &s.Packets)
 	plain.Int(c, &s.Octets)
 	s.Selection.Code(c)
@@ -146,6 +149,7 @@ func codeCodec(c *plain.Coder, m *CodecMap) {
 	plain.Int(c, &m.Codec)
 	plain.Int(c, &m.PayloadType)
 	plain.Int(c, &m.RTX)
+	plain.Int(c, &m.FEC)
 }
 
 // age is the time since at; -1 for a time that never was.
@@ -256,9 +260,9 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 // State returns the leg's state.
 func (l *Leg) State(now int64) LegState {
 	s := LegState{
-		MID: string(l.mid), Kind: l.kind, SSRC: l.ssrc, RTX: l.rtx, Codecs: l.codecs, Layer: -1,
-		Highest: l.num.highest, LastTS: l.lastTS, Age: age(l.lastAt, now), RepairSeq: l.repairSeq, Packets: l.packets, Octets: l.octets,
-		Selection: l.sel.State(), Target: l.sel.Target(),
+		MID: string(l.mid), Kind: l.kind, SSRC: l.ssrc, RTX: l.rtx, FEC: l.fec, Codecs: l.codecs, Layer: -1,
+		Highest: l.num.highest, LastTS: l.lastTS, Age: age(l.lastAt, now), RepairSeq: l.repairSeq, ParitySeq: l.paritySeq,
+		Packets: l.packets, Octets: l.octets, Selection: l.sel.State(), Target: l.sel.Target(),
 	}
 	if at := l.num.layer; at != nil && l.shows(at) {
 		s.Layer = at.index
@@ -273,9 +277,10 @@ const nackLookback = 128
 // RestoreLeg adds a leg as s describes it, showing t (nil: nothing). Every number goes on skip further: the node that had the leg
 // before may still have used those between.
 func (p *Peer) RestoreLeg(s LegState, t *Track, skip, now int64) *Leg {
-	l := p.NewLeg(LegConfig{MID: s.MID, Kind: s.Kind, SSRC: s.SSRC, RTXSSRC: s.RTX})
+	l := p.NewLeg(LegConfig{MID: s.MID, Kind: s.Kind, SSRC: s.SSRC, RTXSSRC: s.RTX, FECSSRC: s.FEC})
 	l.codecs, l.packets, l.octets = s.Codecs, s.Packets, s.Octets
-	l.num.highest, l.lastTS, l.lastAt, l.repairSeq = s.Highest+skip, s.LastTS, since(s.Age, now), s.RepairSeq+skip
+	l.num.highest, l.lastTS, l.lastAt = s.Highest+skip, s.LastTS, since(s.Age, now)
+	l.repairSeq, l.paritySeq = s.RepairSeq+skip, s.ParitySeq+skip
 	p.router.timers.sooner(p, now+reportInterval) // a restored session may be connected already, and never say so
 	if t == nil {
 		return l
