@@ -211,6 +211,7 @@ type Section struct {
 	RIDs       []string // RecvOnly with simulcast: from the lowest resolution to the highest
 	SSRC       uint32   // SendOnly
 	RTXSSRC    uint32   // SendOnly; 0: no retransmission stream
+	FECSSRC    uint32   // SendOnly; 0: no FlexFEC stream
 	CNAME      string   // SendOnly
 	StreamID   string   // SendOnly: the MediaStream that the section belongs to
 	Rejected   bool     // the section is not in use (port 0)

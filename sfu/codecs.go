@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
@@ -21,9 +22,12 @@ var (
 		FMTP: "level-asymmetry-allowed=1;packetization-mode=1;profile-level-id=42e01f",
 	}
 	av1 = Codec{PayloadType: 45, Name: "AV1", ClockRate: 90000, FMTP: "level-idx=5;profile=0;tier=0", RTX: 46, Feedback: videoFeedback}
+	// Parity that the node makes for receivers (sfu/flexfec). The window, in microseconds, is the one that Chromium names.
+	flexFEC = Codec{PayloadType: 49, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=10000000"}
 
-	audioCodecs = []Codec{red, opus}
-	videoCodecs = []Codec{vp8, vp9, h264, av1}
+	audioCodecs     = []Codec{red, opus}
+	videoCodecs     = []Codec{vp8, vp9, h264, av1}
+	videoSlotCodecs = slices.Concat(videoCodecs, []Codec{flexFEC})
 )
 
 // Extension ids.
@@ -57,6 +61,17 @@ var (
 
 // simulcastRIDs are the layers of a simulcast publication, lowest resolution first.
 var simulcastRIDs = []string{"q", "h", "f"}
+
+// flexFECOf finds FlexFEC among the formats of a client; the payload type is 0 if it is not there.
+func flexFECOf(codecs []Codec) Codec {
+	for _, c := range codecs {
+		if strings.EqualFold(c.Name, flexFEC.Name) && c.ClockRate == flexFEC.ClockRate {
+			c.RTX, c.Feedback = 0, nil
+			return c
+		}
+	}
+	return Codec{}
+}
 
 // publishCodecs returns the codecs to offer a publisher: the one it prefers, then the one that every browser has.
 func publishCodecs(p *Publish) ([]Codec, error) {

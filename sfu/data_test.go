@@ -23,7 +23,7 @@ func (f *fixture) joinWithData(id sfu.ParticipantID) *member {
 func shape(o *sfu.Offer) []sfu.Section {
 	out := make([]sfu.Section, 0, len(o.Sections))
 	for _, s := range o.Sections {
-		s.SSRC, s.RTXSSRC, s.CNAME, s.Track = 0, 0, "", ""
+		s.SSRC, s.RTXSSRC, s.FECSSRC, s.CNAME, s.Track = 0, 0, 0, "", ""
 		out = append(out, s)
 	}
 	return out

@@ -291,6 +291,7 @@ type section struct {
 	codecs []forward.CodecMap // that the client takes in the slot
 	ssrc   uint32
 	rtx    uint32
+	fec    uint32
 	leg    *forward.Leg // the shard's, made there
 	fares  *received    // how what it shows fares; nil: that is not known
 }
@@ -480,7 +481,7 @@ type newLeg struct {
 func newLegFor(s *section) newLeg {
 	r := random64()
 	return newLeg{s, forward.LegConfig{
-		MID: s.mid, Kind: s.kind, SSRC: s.ssrc, RTXSSRC: s.rtx, Start: uint16(r & 0x7fff), Timestamp: uint32(r >> 32),
+		MID: s.mid, Kind: s.kind, SSRC: s.ssrc, RTXSSRC: s.rtx, FECSSRC: s.fec, Start: uint16(r & 0x7fff), Timestamp: uint32(r >> 32),
 	}}
 }
 
@@ -501,7 +502,7 @@ func (e *endpoint) newSlots(k Kind, n int) (legs newLegs) {
 	for i := range min(n, maxSections-len(e.sections)) {
 		s := &section{mid: strconv.Itoa(len(e.sections)), kind: k, slot: true, pair: pair + i, ssrc: e.newSSRC()}
 		if k == Video {
-			s.rtx = e.newSSRC()
+			s.rtx, s.fec = e.newSSRC(), e.newSSRC()
 		}
 		legs = append(legs, newLegFor(s))
 		e.sections = append(e.sections, s)

@@ -16,7 +16,7 @@ import (
 var ErrState = errors.New("sfu: unreadable hand-over")
 
 // handoverVersion is the first byte of a Handover.
-const handoverVersion = 10
+const handoverVersion = 11
 
 // Lease is the number of packets of each stream that a node may send after a Copy. Whoever takes over by that copy begins behind
 // them, so that no SRTP index is used twice. A receiver follows a gap of less than half a cycle (RFC 3711 §3.3.1).
@@ -585,7 +585,7 @@ func (c *conference) restoreSections(es *endpointState, tracks map[*publication]
 				}
 				sec.shows = p
 			}
-			sec.ssrc, sec.rtx, sec.codecs = x.Leg.SSRC, x.Leg.RTX, x.Leg.Codecs
+			sec.ssrc, sec.rtx, sec.fec, sec.codecs = x.Leg.SSRC, x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
 		} else if x.Own >= 0 && x.Own < len(e.own) {
 			if homes[x.Own] != nil {
 				return ErrState
@@ -610,7 +610,7 @@ func (c *conference) restoreSections(es *endpointState, tracks map[*publication]
 	}
 	shown := make(map[*section]*mirrored)
 	for _, sec := range sections {
-		e.ssrcs[sec.ssrc], e.ssrcs[sec.rtx] = true, true
+		e.ssrcs[sec.ssrc], e.ssrcs[sec.rtx], e.ssrcs[sec.fec] = true, true, true
 		if sec.shows != nil {
 			shown[sec] = sec.shows.reach(e.shard)
 		}

@@ -52,6 +52,9 @@ func (s *section) describe(e *endpoint) Section {
 	}
 	if s.slot {
 		d.Direction, d.SSRC, d.RTXSSRC, d.CNAME, d.StreamID = SendOnly, s.ssrc, s.rtx, e.peer.CNAME(), "slots-"+strconv.Itoa(s.pair)
+		if s.fec != 0 {
+			d.Codecs, d.FECSSRC = videoSlotCodecs, s.fec
+		}
 		return d
 	}
 	if s.kind == Video {
@@ -190,11 +193,12 @@ func codecMaps(as *AnswerSection, offered ...[]Codec) []forward.CodecMap {
 		return nil
 	}
 	var out []forward.CodecMap
+	fec := flexFECOf(as.Codecs).PayloadType
 	for _, a := range as.Codecs {
 		for _, list := range offered {
 			for _, o := range list {
 				if o.PayloadType == a.PayloadType && strings.EqualFold(o.Name, a.Name) {
-					out = append(out, forward.CodecMap{Codec: rtp.ParseCodec(o.Name), PayloadType: o.PayloadType, RTX: a.RTX})
+					out = append(out, forward.CodecMap{Codec: rtp.ParseCodec(o.Name), PayloadType: o.PayloadType, RTX: a.RTX, FEC: fec})
 				}
 			}
 		}

@@ -66,10 +66,10 @@ func TestFirstOffer(t *testing.T) {
 			}
 		default:
 			video := s.Kind == sfu.Video
-			if s.Direction != sfu.SendOnly || s.SSRC == 0 || (s.RTXSSRC != 0) != video || s.CNAME == "" || rids || s.Track != "" {
+			if s.Direction != sfu.SendOnly || s.SSRC == 0 || (s.RTXSSRC != 0) != video || (s.FECSSRC != 0) != video || s.CNAME == "" || rids || s.Track != "" {
 				t.Errorf("%+v", s)
 			}
-			for _, v := range []uint32{s.SSRC, s.RTXSSRC} {
+			for _, v := range []uint32{s.SSRC, s.RTXSSRC, s.FECSSRC} {
 				if v != 0 && ssrcs[v] {
 					t.Errorf("SSRC %d twice", v)
 				}

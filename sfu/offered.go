@@ -182,7 +182,11 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 	}
 	answer.Rejected = false
 	s := &section{mid: cs.MID, kind: cs.Kind, agreed: true}
-	maps := codecMaps(&AnswerSection{Codecs: answer.Codecs, Direction: RecvOnly}, answer.Codecs)
+	media := answer.Codecs
+	if fec := flexFECOf(cs.Codecs); slot && cs.Kind == Video && fec.PayloadType != 0 {
+		answer.Codecs, s.fec = append(answer.Codecs, fec), e.newSSRC()
+	}
+	maps := codecMaps(&AnswerSection{Codecs: answer.Codecs, Direction: RecvOnly}, media)
 	if slot {
 		answer.Direction, answer.StreamID = SendOnly, "broadcast"
 		answer.Extensions = a.agreeExtensions(cs, audioExtensions, videoExtensions)
@@ -191,7 +195,7 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 		if slices.ContainsFunc(maps, func(m forward.CodecMap) bool { return m.RTX != 0 }) {
 			s.rtx = e.newSSRC()
 		}
-		answer.SSRC, answer.RTXSSRC = s.ssrc, s.rtx
+		answer.SSRC, answer.RTXSSRC, answer.FECSSRC = s.ssrc, s.rtx, s.fec
 		*legs = append(*legs, newLegFor(s))
 	} else {
 		if source.Kind() != cs.Kind {

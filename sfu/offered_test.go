@@ -297,3 +297,19 @@ func TestClientsThatOfferAreHandedOver(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// FlexFEC is agreed with viewers that offer it, under their number; of publishers it is not taken.
+func TestFlexFECWhereOffered(t *testing.T) {
+	fec := sfu.Codec{PayloadType: 118, Name: "flexfec-03", ClockRate: 90000, FMTP: "repair-window=200000"}
+	offers := func(o *sfu.ClientOffer) { o.Sections[1].Codecs = append(o.Sections[1].Codecs, fec) }
+	f := start(t)
+	_, viewer := f.offered("viewer", clientOffer(sfu.RecvOnly, offers))
+	_, plain := f.offered("plain", clientOffer(sfu.RecvOnly))
+	_, publisher := f.offered("publisher", clientOffer(sfu.SendOnly, offers), whipSources...)
+	for _, a := range []*sfu.Offer{viewer, plain, publisher} {
+		s := a.Sections[1]
+		if want := a == viewer; (s.FECSSRC != 0) != want || cmp.Equal(s.Codecs[len(s.Codecs)-1], fec) != want {
+			t.Errorf("FlexFEC wanted: %v, its SSRC %d, in\n%s", want, s.FECSSRC, describe(a))
+		}
+	}
+}

@@ -221,15 +221,18 @@ func (w *writer) stream(s *sfu.Section) {
 	if s.SSRC == 0 {
 		return
 	}
-	ssrc := strconv.FormatUint(uint64(s.SSRC), 10)
+	text := func(ssrc uint32) string { return strconv.FormatUint(uint64(ssrc), 10) }
 	if s.RTXSSRC != 0 {
-		rtx := strconv.FormatUint(uint64(s.RTXSSRC), 10)
-		w.line("a=ssrc-group:FID ", ssrc, " ", rtx) // RFC 5576 §4.2
-		w.line("a=ssrc:", ssrc, " cname:", s.CNAME)
-		w.line("a=ssrc:", rtx, " cname:", s.CNAME)
-		return
+		w.line("a=ssrc-group:FID ", text(s.SSRC), " ", text(s.RTXSSRC)) // RFC 5576 §4.2
 	}
-	w.line("a=ssrc:", ssrc, " cname:", s.CNAME)
+	if s.FECSSRC != 0 {
+		w.line("a=ssrc-group:FEC-FR ", text(s.SSRC), " ", text(s.FECSSRC)) // RFC 5956 §4.3
+	}
+	for _, ssrc := range []uint32{s.SSRC, s.RTXSSRC, s.FECSSRC} {
+		if ssrc != 0 {
+			w.line("a=ssrc:", text(ssrc), " cname:", s.CNAME)
+		}
+	}
 }
 
 func (w *writer) candidates(list []sfu.Candidate) {

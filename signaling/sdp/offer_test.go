@@ -65,6 +65,16 @@ func testOffer() sfu.Offer {
 	}
 }
 
+func TestWriteFlexFEC(t *testing.T) {
+	o := testOffer()
+	o.Sections[4].FECSSRC = 1004
+	want := "a=ssrc-group:FID 1002 1003\r\na=ssrc-group:FEC-FR 1002 1004\r\n" +
+		"a=ssrc:1002 cname:cname\r\na=ssrc:1003 cname:cname\r\na=ssrc:1004 cname:cname\r\n"
+	if got := WriteOffer(o); !strings.Contains(got, want) {
+		t.Errorf("no %q in\n%s", want, got)
+	}
+}
+
 func TestWriteOffer(t *testing.T) {
 	got := WriteOffer(testOffer())
 	path := filepath.Join("testdata", "offer.sdp")

@@ -23,6 +23,7 @@ const runs = Number(process.env.SOTTO_RUNS ?? 0)
 const fps = 24
 const tone = 523
 const lead = 4 // seconds of a good line before
+const near = 'both delay=20ms' // the good line, where a scenario has no other
 
 const scenarios = [
   {
@@ -67,6 +68,24 @@ const scenarios = [
           'pictures a second from 2 s after on, of those before': share(rate),
         },
         held: heard >= 0.5 && late <= 2 && rate > 0.8,
+      }
+    },
+  },
+  {
+    // What is sent again comes 300 ms late here. The first seconds pass until the server has been told of the line.
+    name: 'far', title: 'parity restores what a long line loses', good: 'both delay=150ms', line: 'both delay=150ms loss=5%', lasts: 16, tail: 1, freeze: 200,
+    judge(m) {
+      const [from, to] = [lead + 4, lead + this.lasts]
+      const freezes = m.gaps.filter((g) => g.to > from && g.from < to && g.charged > this.freeze).length
+      const grown = (key) => m.grown(key, from, to)
+      const assembly = (1000 * grown('totalAssemblyTime')) / grown('framesAssembledFromMultiplePackets')
+      return {
+        figures: {
+          'freezes over 200 ms': String(freezes), 'longest freeze': millis(m.worst(from, to)), 'a picture is whole after': millis(assembly),
+          'waits in the jitter buffer': millis((1000 * grown('jitterBufferDelay')) / grown('jitterBufferEmittedCount')),
+          'parity packets': String(grown('fecPacketsReceived')), 'width at the end': String(m.widthAt(to)), 'key frames asked for': String(grown('pliCount')),
+        },
+        held: freezes <= 1 && assembly < 30 && grown('fecPacketsReceived') > 0 && grown('pliCount') === 0,
       }
     },
   },
@@ -159,7 +178,7 @@ async function meet() {
 }
 
 async function startProxy() {
-  const child = spawn(join(scratch, 'netem'), ['-listen', `${address}:0`, '-to', `${address}:8443`, '-control', '127.0.0.1:0', '-script', '0s both delay=20ms'],
+  const child = spawn(join(scratch, 'netem'), ['-listen', `${address}:0`, '-to', `${address}:8443`, '-control', '127.0.0.1:0', '-script', `0s ${near}`],
     { stdio: ['ignore', 'pipe', 'inherit'] })
   const gone = new Promise((resolve) => child.once('exit', resolve))
   const line = await new Promise((resolve, reject) => {
@@ -222,7 +241,8 @@ async function watch({ name, tone }) {
       for (const s of (await r.getStats()).values()) {
         if (s.type !== 'inbound-rtp') continue
         const keys = ['bytesReceived', 'packetsReceived', 'packetsLost', 'framesDecoded', 'freezeCount', 'totalFreezesDuration', 'nackCount', 'pliCount',
-          'keyFramesDecoded', 'concealedSamples', 'totalSamplesReceived', 'retransmittedPacketsReceived']
+          'keyFramesDecoded', 'concealedSamples', 'totalSamplesReceived', 'retransmittedPacketsReceived', 'fecPacketsReceived', 'totalAssemblyTime',
+          'framesAssembledFromMultiplePackets', 'jitterBufferDelay', 'jitterBufferEmittedCount']
         out[s.kind] = Object.fromEntries(keys.filter((k) => k in s).map((k) => [k, s[k]]))
       }
     }
@@ -244,7 +264,8 @@ async function measure(s, seed) {
   for (const p of [ann, bob, cleo]) await p.do(() => { for (const v of Object.values(window.seen)) if (Array.isArray(v)) v.length = 0 })
   const before = await proxy.stats()
   const began = Date.now()
-  await proxy.play(`0s both delay=20ms; ${lead}s both delay=20ms; ${lead}s ${s.line}; ${lead + s.lasts}s both delay=20ms`, seed)
+  const good = s.good ?? near
+  await proxy.play(`0s ${good}; ${lead}s ${good}; ${lead}s ${s.line}; ${lead + s.lasts}s ${good}`, seed)
   await sleep(lasts * 1000)
   const [draws, seen, control, after] = await Promise.all([ann.do(() => window.seen.draws), bob.do(() => window.seen), cleo.do(() => window.seen), proxy.stats()])
   const at = (t) => (t - began) / 1000
@@ -283,6 +304,11 @@ async function measure(s, seed) {
     shown: Math.max(0, ...gaps.filter((g) => g.to > lead && g.from < lead + s.lasts).map((g) => g.shown)),
     /** The longest gap that overlaps a time. */
     worst: (from, to) => Math.max(0, ...gaps.filter((g) => g.to > from && g.from < to).map((g) => g.charged)),
+    /** By how much one of Chromium's counters for the picture has grown in a time. */
+    grown(key, from, to) {
+      const x = within(this.stats, from, to).filter((y) => y.video)
+      return (x.at(-1)?.video[key] ?? 0) - (x[0]?.video[key] ?? 0)
+    },
     widthAt: (t) => frames.findLast((f) => f.at <= t)?.width ?? 0,
     heard: (from, to) => { const x = within(tones, from, to); return x.filter((y) => y.found).length / Math.max(1, x.length) },
     rate: (from, to) => within(frames, from, to).length / (to - from),
@@ -324,9 +350,8 @@ function write(s, done, held) {
       const [packets, lost, burst, dropped] = m.lost[d]
       figures.push({ Name: `${seed}: packets ${d}`, Value: `${packets}, of them lost ${lost + burst}, dropped by the queue ${dropped}` })
     }
-    const [a, b] = [m.stats.find((x) => x.video)?.video, m.stats.findLast((x) => x.video)?.video]
-    if (a && b) {
-      const grown = (k) => (b[k] ?? 0) - (a[k] ?? 0)
+    if (m.stats.some((x) => x.video)) {
+      const grown = (key) => m.grown(key, -Infinity, Infinity)
       figures.push({
         Name: `${seed}: Chromium's own count`,
         Value: `decoded ${grown('framesDecoded')} of ${m.frames.length} shown, freezes ${grown('freezeCount')}, NACKs ${grown('nackCount')}, PLIs ${grown('pliCount')}, key frames ${grown('keyFramesDecoded')}, repaired ${grown('retransmittedPacketsReceived')}`,
@@ -337,7 +362,7 @@ function write(s, done, held) {
     Title: `Through a bad line: ${s.title}`, Charts: charts, Figures: figures,
     Lead: `Bob's line, ${lead} s good, then ${s.lasts} s "${s.line}", then ${s.tail} s good; ${held} of ${done.length} runs held.`,
     Notes: [
-      'Chromium at both ends, 960x540 at 24 pictures a second in three simulcast layers; 20 ms each way on the good line.',
+      `Chromium at both ends, 960x540 at 24 pictures a second in three simulcast layers; the good line is "${s.good ?? near}".`,
       'A gap that goes along with one of a receiver on a good line, or with a pause of the camera or of the page, is charged to the line as far as it is longer.',
     ],
   }
