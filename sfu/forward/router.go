@@ -238,11 +238,7 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 	}
 	if r := l.peer.router; !l.dirty {
 		l.dirty = true
-		if l.track.kind == rtp.KindVideo {
-			r.fan.pictures = append(r.fan.pictures, l)
-		} else {
-			r.fan.sound = append(r.fan.sound, l)
-		}
+		r.fan.layers = append(r.fan.layers, l)
 	}
 	l.urgent = l.urgent || late
 	b.Retain()
