@@ -94,13 +94,12 @@ const (
 	asideMost     = 4 * batchSize // in one go
 )
 
-// run is the shard's thread: a batch in, from the network and from other shards, what is for those handed over at once, the next
-// few receivers served, then what could wait and the timers, and when nobody waits any more, sleep until there is more.
+// run is the shard's thread: a batch in, from the network and from other shards, what is for those handed over at once, everything
+// else that it causes out, then what could wait and the timers, then sleep until there is more.
 func (s *shard) run() {
 	defer s.node.threads.Done()
 	batch := make([]udp.Datagram, batchSize)
 	slept := int64(0) // when, if it did since the last round
-	more := false     // receivers wait for their turn
 	for {
 		n := s.sock.Receive(batch)
 		now := s.node.now()
@@ -117,15 +116,15 @@ func (s *shard) run() {
 		if in := s.mux.Media(); in != s.media {
 			s.media, s.mediaAt = in, now
 		}
-		if n > 0 || more {
+		if n > 0 {
 			s.publish() // before this shard's own sending, so that others work beside it
-			more = s.router.Serve(now)
+			s.router.Flush(now)
 			s.sock.Flush() // a picture that has come does not wait for reports to be read
 			now = s.node.now()
 		}
 		if got := s.aside(batch, now); got > 0 {
 			n += got
-			more = s.router.Serve(now)
+			s.router.Flush(now)
 		}
 		stop := s.commands(now)
 		s.timers(now)
@@ -135,7 +134,7 @@ func (s *shard) run() {
 		if stop {
 			break
 		}
-		if n == 0 && !more {
+		if n == 0 {
 			slept = s.wait()
 		}
 	}
@@ -294,7 +293,6 @@ func (s *shard) commands(now int64) bool {
 		if len(q) == 0 {
 			return stop
 		}
-		s.router.Flush(now)
 		s.mux.Tick(now) // commands act at this moment, not at that of the last packet
 		for _, f := range q {
 			f(now)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/udp"
-	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
 // What comes together goes to a receiver as one run, for which the short datagram has to be its end. For a second after the way out was
@@ -82,101 +81,5 @@ func TestReceiverByReceiver(t *testing.T) {
 		if got := x.take(); len(got) != 8 {
 			t.Errorf("%d packets of 8", len(got))
 		}
-	}
-}
-
-// hall is a publisher whose sound and picture forty receive.
-type hall struct {
-	*rig
-	track          *forward.Track
-	picture, sound *source
-	receivers      []*client
-}
-
-func newHall(t *testing.T) *hall {
-	h := &hall{rig: newRig(t)}
-	a := h.join(1, theirs)
-	var mic *forward.Track
-	h.track, h.picture = a.video("1", cameraSSRC, cameraRTX)
-	mic, h.sound = a.audio("0", micSSRC)
-	for i := range 40 {
-		c := h.join(10+i, unreporting)
-		c.slot(1, rtp.KindVideo, vp8).Bind(h.track, h.now)
-		c.slot(2, rtp.KindAudio, opus).Bind(mic, h.now)
-		h.receivers = append(h.receivers, c)
-	}
-	h.run(100 * ms)
-	h.picture.push(key("key"))
-	return h
-}
-
-// serve puts datagrams of the publisher into the node, has the next few receivers served, and says whether others wait.
-func (h *hall) serve(data ...[]byte) bool {
-	for _, b := range data {
-		h.mux.Receive([]udp.Datagram{{Data: b, Path: udp.Path{Remote: h.picture.c.Addr, Local: serverAddr.Addr()}}}, h.now)
-	}
-	defer h.pump()
-	return h.router.Serve(h.now)
-}
-
-// What comes while others are served goes to the rest in the same run, and then to those who had their turn.
-func TestJoinsTheRound(t *testing.T) {
-	h := newHall(t)
-	kept := h.pool.InUse()
-	h.serve(h.sound.next([]byte("..sound")))
-	h.serve(h.picture.next(delta("picture")))
-	if first, middle, last := h.receivers[0].got, h.receivers[20].got, h.receivers[39].got; len(first) != 2 || len(middle) != 3 || len(last) != 1 {
-		t.Errorf("half way the first has %q, one in the middle %q, the last %q", texts(first), texts(middle), texts(last))
-	}
-	for h.serve() {
-	}
-	for i, c := range h.receivers {
-		want := []string{"key", "picture", "sound"}
-		if i < 16 {
-			want = []string{"key", "sound", "picture"}
-		}
-		if got := texts(c.got); !slices.Equal(got, want) {
-			t.Errorf("receiver %d has %q", i, got)
-		}
-	}
-	if n := h.pool.InUse() - kept; n != 1 {
-		t.Errorf("%d buffers more are held, want the picture's", n)
-	}
-}
-
-// Where more comes with every turn, buffers are let go of all the same, and everybody has everything in its order.
-func TestRoundsEnd(t *testing.T) {
-	for step, most := range map[int64]int{0: 128, 5 * ms: 11} {
-		h := newHall(t)
-		for range 300 {
-			h.now += step
-			if h.serve(h.sound.next([]byte("sound"))); h.pool.InUse() > most {
-				t.Fatalf("%d buffers are held", h.pool.InUse())
-			}
-		}
-		for h.serve() {
-		}
-		for _, c := range h.receivers {
-			got := of(c.got, 1002)
-			if whole(t, got); len(got) != 300 {
-				t.Errorf("%d packets of 300", len(got))
-			}
-		}
-	}
-}
-
-// Who begins with the last key frame while a packet waits for his turn gets that once.
-func TestBeginsAmidARound(t *testing.T) {
-	h := newHall(t)
-	c := h.open(2, ours)
-	c.slot(1, rtp.KindVideo, vp8).Bind(h.track, h.now)
-	c.connect()
-	h.serve(h.picture.next(delta("next")))
-	h.now += 20 * ms
-	h.router.Tick(h.now)
-	for h.serve() {
-	}
-	if got, n := texts(c.got), h.router.Counters; !slices.Equal(got, []string{"key", "next"}) || n.Late+n.SendErrors > 0 {
-		t.Errorf("%q, %d late, %d not sent", got, n.Late, n.SendErrors)
 	}
 }

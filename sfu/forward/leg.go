@@ -175,8 +175,9 @@ func (l *Leg) askKey(now int64) {
 	}
 }
 
-// forward sends packets of from, size bytes in all, as far as this leg shows them.
-func (l *Leg) forward(from *Layer, ps []packet, size int, now int64) {
+// forward sends what is pending of from, as far as this leg shows it.
+func (l *Leg) forward(from *Layer, now int64) {
+	ps := from.pending
 	if !l.peer.sess.Ready() || l.stream == nil && !l.open() {
 		return
 	}
@@ -187,7 +188,7 @@ func (l *Leg) forward(from *Layer, ps []packet, size int, now int64) {
 	if l.kind == rtp.KindVideo {
 		l.retarget(now)
 	}
-	atOnce := l.kind == rtp.KindAudio || l.peer.out.pace.takes(l, size, now)
+	atOnce := l.kind == rtp.KindAudio || l.peer.out.pace.takes(l, from.size, now)
 	for i := range ps {
 		p := &ps[i]
 		if l.shows(from) && l.num.jumps(p.ext) {

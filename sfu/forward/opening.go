@@ -70,7 +70,7 @@ func (l *Leg) begin(from *Layer, now int64) bool {
 		clear(past)
 		r.past = past[:0]
 	}()
-	for i := range len(o.infos) - r.fan.owes(l, from) { // those go in a moment
+	for i := range len(o.infos) - len(from.pending) { // those go to everybody in a moment
 		ext := o.first + int64(i)
 		buf := from.ring.Get(ext)
 		var h rtp.Header

@@ -238,7 +238,11 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 	}
 	if r := l.peer.router; !l.dirty {
 		l.dirty = true
-		r.fan.layers = append(r.fan.layers, l)
+		if l.track.kind == rtp.KindVideo {
+			r.fan.pictures = append(r.fan.pictures, l)
+		} else {
+			r.fan.sound = append(r.fan.sound, l)
+		}
 	}
 	l.urgent = l.urgent || late
 	b.Retain()

@@ -270,6 +270,7 @@ type Layer struct {
 	meter     meter
 	opening   opening
 	pending   []packet // to be forwarded
+	size      int      // of all of them in bytes, once they are on their way
 	dirty     bool     // it is in the router's list of layers with such
 	urgent    bool     // one of them is late already
 	since     int64    // when the first of them came
