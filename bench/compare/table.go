@@ -63,6 +63,7 @@ var scenarios = []scenario{
 	{name: "residence", title: "half of a core", alone: true, rows: []row{
 		{name: "time in the server, p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.StayP99 * 1e3 }, most: 2},
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }},
+		{name: "stolen by the host", unit: "%", value: func(r *sfu.Result) float64 { return r.StolenCPURatio * 100 }},
 	}},
 }
 

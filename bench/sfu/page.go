@@ -96,7 +96,8 @@ func (r *Result) figures() []report.Figure {
 		f = append(f, report.Figure{Name: l.Line + ": longest gap, layer then, top again after", Value: fmt.Sprintf("%s, %d, %s", seconds(l.PictureGap), l.LayerBad+1, l.up())})
 	}
 	f = append(f, report.Figure{Name: "CPU of the load generator, of one core", Value: percent(r.LoadCPURatio)},
-		report.Figure{Name: "CPU of all else on the machine, of one core", Value: percent(r.OthersCPURatio)})
+		report.Figure{Name: "CPU of all else on the machine, of one core", Value: percent(r.OthersCPURatio)},
+		report.Figure{Name: "CPU stolen by the host, of one core", Value: percent(r.StolenCPURatio)})
 	if !idle {
 		f = append(f, report.Figure{Name: "load reached, of what was asked for", Value: percent(r.LoadReachedRatio)})
 	}

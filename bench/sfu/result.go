@@ -38,6 +38,7 @@ type Result struct {
 	ServerCPURatio          float64 `json:"server_cpu_ratio"` // of one core
 	LoadCPURatio            float64 `json:"load_cpu_ratio"`   // of one core: what the bench itself took
 	OthersCPURatio          float64 `json:"others_cpu_ratio"` // of one core: what else ran on the machine
+	StolenCPURatio          float64 `json:"stolen_cpu_ratio"` // of one core: what the host of a virtual machine kept from it
 
 	LossRatio        float64 `json:"loss_ratio"`
 	PacketsLost      uint64  `json:"packets_lost"`

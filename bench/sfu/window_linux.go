@@ -38,6 +38,10 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 	if err != nil {
 		return err
 	}
+	stolenBefore, err := proc.Stolen()
+	if err != nil {
+		return err
+	}
 	busyBefore, err := proc.Busy()
 	if err != nil {
 		return err
@@ -66,6 +70,10 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		}
 	}
 	loadAfter, err := proc.Of(0)
+	if err != nil {
+		return err
+	}
+	stolenAfter, err := proc.Stolen()
 	if err != nil {
 		return err
 	}
@@ -107,7 +115,7 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		result.Lines = append(result.Lines, l.result())
 	}
 	result.lines = r.lines
-	result.fill(first, last, lost, loadAfter.CPU()-loadBefore.CPU(), busyAfter-busyBefore)
+	result.fill(first, last, lost, loadAfter.CPU()-loadBefore.CPU(), busyAfter-busyBefore, stolenAfter-stolenBefore)
 	if r.load.idle {
 		return nil
 	}
@@ -220,7 +228,7 @@ func (r *run) watch(begin time.Time) (stop func() ([]moment, error)) {
 }
 
 // fill works the figures out.
-func (result *Result) fill(first, last totals, lost uint64, load, busy time.Duration) {
+func (result *Result) fill(first, last totals, lost uint64, load, busy, stolen time.Duration) {
 	from, to := result.timeline[0], result.timeline[len(result.timeline)-1]
 	took := (to.at - from.at).Seconds()
 	packets := float64(last.Packets - first.Packets)
@@ -235,6 +243,7 @@ func (result *Result) fill(first, last totals, lost uint64, load, busy time.Dura
 	result.ServerCPURatio = cpu.Seconds() / took
 	result.LoadCPURatio = load.Seconds() / took
 	result.OthersCPURatio = max(0, (busy-load-cpu).Seconds()/took)
+	result.StolenCPURatio = stolen.Seconds() / took
 	if packets > 0 {
 		result.ServerCPUNSPerPacket = float64(cpu) / packets
 		result.ServerUserNSPerPacket = float64(to.server.User-from.server.User) / packets

@@ -82,32 +82,39 @@ func parseRSS(text []byte) (int64, error) {
 	return 0, errFormat
 }
 
+// Columns of the first line of proc_stat(5). Guests' times are in the first two.
+var (
+	busyColumns   = []int{1, 2, 3, 6, 7, 8} // all but idling and waiting for a disk
+	stolenColumns = []int{8}
+)
+
 // Busy is the time that the machine's cores have worked since it was started, for whomever.
-func Busy() (time.Duration, error) {
+func Busy() (time.Duration, error) { return cores(busyColumns) }
+
+// Stolen is the part of Busy in which the host of a virtual machine ran something else although there was work here.
+func Stolen() (time.Duration, error) { return cores(stolenColumns) }
+
+func cores(columns []int) (time.Duration, error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, fmt.Errorf("bench: %w", err)
 	}
-	return parseBusy(text)
+	return parseCores(text, columns)
 }
 
-// parseBusy is the first line of proc_stat(5): all times but those of idling and of waiting for a disk, fields 4 and 5. Guests' times
-// are in the others.
-func parseBusy(text []byte) (time.Duration, error) {
+func parseCores(text []byte, columns []int) (time.Duration, error) {
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	f := strings.Fields(string(line))
 	if len(f) < 9 || f[0] != "cpu" {
 		return 0, errFormat
 	}
 	var sum int64
-	for i, field := range f[1:9] {
-		n, err := strconv.ParseInt(field, 10, 64)
+	for _, i := range columns {
+		n, err := strconv.ParseInt(f[i], 10, 64)
 		if err != nil {
 			return 0, errFormat
 		}
-		if i != 3 && i != 4 {
-			sum += n
-		}
+		sum += n
 	}
 	return time.Duration(sum) * tick, nil
 }

@@ -52,12 +52,15 @@ func TestSelf(t *testing.T) {
 }
 
 func TestBusy(t *testing.T) {
-	got, err := parseBusy([]byte("cpu  1 2 3 40 50 6 7 8 0 0\ncpu0 1 2 3 40 50 6 7 8 0 0\n"))
-	if err != nil || got != 27*tick {
+	text := []byte("cpu  1 2 3 40 50 6 7 8 0 0\ncpu0 1 2 3 40 50 6 7 8 0 0\n")
+	if got, err := parseCores(text, stolenColumns); err != nil || got != 8*tick {
+		t.Errorf("stolen: %v, %v", got, err)
+	}
+	if got, err := parseCores(text, busyColumns); err != nil || got != 27*tick {
 		t.Errorf("%v, %v", got, err)
 	}
 	for _, bad := range []string{"", "cpu 1 2", "cpu0 1 2 3 4 5 6 7 8", "cpu 1 2 3 4 5 6 7 x"} {
-		if _, err := parseBusy([]byte(bad)); err == nil {
+		if _, err := parseCores([]byte(bad), busyColumns); err == nil {
 			t.Errorf("%q is read", bad)
 		}
 	}
