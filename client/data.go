@@ -20,6 +20,9 @@ const (
 // ErrNoData is the error of who has not asked for data channels, or may have none.
 var ErrNoData = errors.New("client: no data channels: Config.Data was not set and WantData not called, or the server has none for this participant")
 
+// ErrDataClosed is the error of a channel that was closed as it was opened.
+var ErrDataClosed = errors.New("client: the data channel was closed at once; if the server has refused it, the event wire.DataClosed says why")
+
 // DataMessage is a message that somebody else has sent on a data channel.
 type DataMessage struct {
 	From     string // participant id
@@ -42,7 +45,8 @@ type DataOptions struct {
 // DataChannel carries messages to everybody else in the meeting who has data channels. Its methods may be called from any goroutine.
 type DataChannel struct{ dc *webrtc.DataChannel }
 
-// OpenData opens a data channel of that label, and returns when it is open. Others hear of it with the first message.
+// OpenData opens a data channel of that label, and returns when it is open. Others hear of it with the first message. One that the
+// server refuses is open for a moment (RFC 8832 §6 has no other way to refuse than to close): it is ErrDataClosed if that is over already.
 func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*DataChannel, error) {
 	if !c.cfg.Data && !c.wantsData.Load() || c.Limits().DataBytes == 0 {
 		return nil, ErrNoData
@@ -59,11 +63,14 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 	if err != nil {
 		return nil, fmt.Errorf("client: open a data channel: %w", err)
 	}
-	open := make(chan struct{})
+	open, closed := make(chan struct{}), make(chan struct{})
 	dc.OnOpen(sync.OnceFunc(func() { close(open) }))
+	dc.OnClose(sync.OnceFunc(func() { close(closed) })) // of one that is closed by now pion never says that it was open
 	select {
 	case <-open:
 		return &DataChannel{dc}, nil
+	case <-closed:
+		return nil, ErrDataClosed
 	case <-c.done:
 		return nil, c.err
 	case <-ctx.Done():

@@ -218,11 +218,16 @@ func TestDataLimits(t *testing.T) {
 	lossy := ann.channel("lossy", client.DataOptions{Lossy: true})
 	ann.channel("second", client.DataOptions{})
 	eventually(t, "two channels", func() bool { return m.dataStats().Channels == 2 })
-	if _, err := ann.OpenData(t.Context(), "third", client.DataOptions{}); err != nil { // acknowledged, then closed
-		t.Logf("third: %v", err)
-	}
-	if e := event[*wire.DataClosed](ann, nil); e.Label != "third" || e.Reason != wire.DataTooMany || e.From != ann.Participant() {
-		t.Errorf("told %+v", e)
+	for range 300 { // now and then the refusal is there before OpenData has begun to wait
+		must(t, "open a third", func(ctx context.Context) error {
+			if _, err := ann.OpenData(ctx, "third", client.DataOptions{}); !errors.Is(err, client.ErrDataClosed) {
+				return err
+			}
+			return nil
+		})
+		if e := event[*wire.DataClosed](ann, nil); e.Label != "third" || e.Reason != wire.DataTooMany || e.From != ann.Participant() {
+			t.Fatalf("told %+v", e)
+		}
 	}
 	for range 40 {
 		if err := lossy.SendText("x"); err != nil {
