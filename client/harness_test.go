@@ -197,9 +197,12 @@ func receive[T any](t *testing.T, what string, ch <-chan T) T {
 // await takes messages until one is as wanted.
 func await[T any](t *testing.T, what string, ch <-chan T, wanted func(T) bool) T {
 	t.Helper()
-	for {
+	for end := time.Now().Add(patience); ; {
 		if v := receive(t, what, ch); wanted(v) {
 			return v
+		}
+		if time.Now().After(end) {
+			t.Fatalf("%s does not come, though others do", what)
 		}
 	}
 }
