@@ -120,10 +120,11 @@ unit:
 	$(GO) test -short ./...
 
 # The whole suite once, under the race detector, the long tests included. One package runs at a time, while the next is built: many speak
-# over real sockets, and side by side they would take the time from each other that they judge.
+# over real sockets, and side by side they would take the time from each other that they judge. The first limit counts the wait for a
+# package's turn, the second does not: one that hangs leaves the others their time.
 race:
 	@mkdir -p bin
-	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=60m -exec='flock --close $(CURDIR)/bin/race.lock' ./...
+	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=60m -exec='flock --close $(CURDIR)/bin/race.lock' ./... -args -test.timeout=20m
 
 # What is released besides what runs here.
 cross:
