@@ -240,6 +240,11 @@ func (s *sottoSeat) Receive(ctx context.Context) (int, error) {
 		return 0, fmt.Errorf("bench: %w", err)
 	}
 	if len(missing) > 0 {
+		s.room.mu.Lock()
+		for _, t := range missing { // or requests, and the replies that the server keeps, grow with everybody who ever came
+			delete(s.room.tracks, t)
+		}
+		s.room.mu.Unlock()
 		return 0, fmt.Errorf("bench: %d of %d tracks are not in the room any more", len(missing), len(list))
 	}
 	return len(list), nil
