@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -17,11 +18,15 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/netem"
+	"github.com/sotto-edge/sotto/internal/pktbuf"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// soakSamples are taken of the appliance over the time of the soak.
-const soakSamples = 40
+const (
+	longSoak    = 10 * time.Minute // and more: the load takes a share of a core that is aimed at
+	settledSoak = time.Hour        // and more: what fills up to a bound has done so before it is judged
+	sampleEvery = 5 * time.Second  // or more often in a short one
+)
 
 // turmoil is what happens to a load while it is soaked.
 type turmoil struct {
@@ -129,16 +134,22 @@ func (x *turmoil) impair(_ context.Context, r *rand.Rand) error {
 	return x.lines[r.IntN(len(x.lines))].proxy.Play([]netem.Step{{Directions: []netem.Direction{netem.Down}, Impairment: bad}})
 }
 
-// held is what the appliance holds at a moment. Its heap is as large as it is let grow before the next collection: that follows what is in
-// use, not what lies about.
-type held struct{ rss, heap, goroutines, files float64 }
+// sample is what the appliance holds at a moment, and what it has done since the last.
+type sample struct {
+	rss     float64
+	packets float64 // bytes of rss in packet buffers: a second of every picture, for repairs. It follows the rate.
+	heap    float64 // as large as it is let grow before the next collection: that follows what is in use, not what lies about
 
-func (x *turmoil) held(ctx context.Context) held {
-	m, err := target.Metrics(ctx, x.server)
-	if err != nil {
-		x.t.Fatal(err)
-	}
-	return held{m["process_resident_memory_bytes"], m["go_memstats_next_gc_bytes"], m["go_goroutines"], m["process_open_fds"]}
+	goroutines, files float64
+	share, rate       float64 // of a core; of each publisher's pictures
+}
+
+// rest is the resident memory that is not packets.
+func (s sample) rest() float64 { return s.rss - s.packets }
+
+func (s sample) String() string {
+	return fmt.Sprintf("%.1f %% of a core at %.2f Mbit/s; resident %.1f MB, without packets %.1f, heap %.1f; %.0f goroutines, %.0f files",
+		100*s.share, s.rate/1e6, s.rss/1e6, s.rest()/1e6, s.heap/1e6, s.goroutines, s.files)
 }
 
 func (x *turmoil) usage() proc.Usage {
@@ -149,21 +160,30 @@ func (x *turmoil) usage() proc.Usage {
 	return u
 }
 
-// temper makes the pictures as large as it takes for the share of a core that is aimed at while all that goes on: on narrow lines and
-// to small tiles less is sent than when the load was tried out. It looks a few times, so long each.
-func (x *turmoil) temper(each time.Duration) {
-	for range 4 {
-		if x.load.aim == 0 {
-			return
-		}
+// watch takes samples for so long, and all the while makes the pictures as large as it takes for the share of a core that is aimed at:
+// what is sent depends on the lines and the tiles of the moment, and what that costs on the machine's neighbours.
+func (x *turmoil) watch(lasts time.Duration) (samples []sample) {
+	n := max(4, lasts/sampleEvery)
+	for range n {
 		from, began := x.usage(), time.Now()
-		if err := x.pause(x.t.Context(), each); err != nil {
+		if err := x.pause(x.t.Context(), lasts/n); err != nil {
 			x.t.Fatal(err)
 		}
-		share := (x.usage().CPU() - from.CPU()).Seconds() / time.Since(began).Seconds()
-		x.rate.Store(int64(float64(x.rate.Load()) * min(1.6, max(0.6, x.load.aim/max(share, 0.01)))))
-		x.t.Logf("%.0f %% of a core with all that goes on: pictures of %.2f Mbit/s from now on", 100*share, float64(x.rate.Load())/1e6)
+		m, err := target.Metrics(x.t.Context(), x.server)
+		if err != nil {
+			x.t.Fatal(err)
+		}
+		s := sample{
+			rss: m["process_resident_memory_bytes"], packets: m["sotto_sfu_buffers_in_use"] * pktbuf.Size, heap: m["go_memstats_next_gc_bytes"],
+			goroutines: m["go_goroutines"], files: m["process_open_fds"],
+			share: (x.usage().CPU() - from.CPU()).Seconds() / time.Since(began).Seconds(), rate: float64(x.rate.Load()),
+		}
+		samples = append(samples, s)
+		if x.load.aim > 0 { // in small steps: one sample says as much of the visitors as of the rate
+			x.rate.Store(int64(s.rate * (1 + x.load.aim - min(s.share, 1))))
+		}
 	}
+	return samples
 }
 
 // TestSoakMedia: meetings with simulcast, half of the receivers behind lines that change, visitors who come and go, people who mute
@@ -184,7 +204,7 @@ func TestSoakMedia(t *testing.T) {
 		scenario: "soak", rooms: 2, publishers: 3, receivers: 4, everybody: true, bitrate: 400_000, fps: 30, audio: true, simulcast: true, paced: true, lines: true,
 		joining: 4, duration: lasts, srtp: "gcm",
 	}
-	if lasts >= 10*time.Minute {
+	if lasts >= longSoak {
 		l.rooms, l.publishers, l.receivers, l.bitrate, l.aim = 6, 5, 6, 600_000, 0.6
 	}
 	if err := l.validate(); err != nil {
@@ -231,20 +251,16 @@ func (x *turmoil) measureFor(ctx context.Context, lasts time.Duration) {
 	x.each(stirring, 100, 500*time.Millisecond, x.look)
 	x.each(stirring, 101, time.Second, x.mute)
 	x.each(stirring, 102, time.Second, x.impair)
-	x.temper(lasts / soakSamples)
+	if x.load.aim > 0 {
+		t.Logf("before: %s", middle(x.watch(lasts/10)))
+	}
 
 	before := x.usage()
 	from, began := x.totals(), time.Now()
-	var samples []held
-	for range soakSamples {
-		if err := x.pause(t.Context(), lasts/soakSamples); err != nil {
-			t.Fatal(err)
-		}
-		samples = append(samples, x.held(t.Context()))
-		if n := len(samples); n%(soakSamples/10) == 0 { // a slope is a leak, a step is a peak that was kept
-			h := middle(samples[n-soakSamples/10:])
-			t.Logf("%3d %%: resident memory %.1f MB, heap %.1f MB, %d visits", 100*n/soakSamples, h.rss/1e6, h.heap/1e6, x.visits.Load())
-		}
+	var tenths [10][]sample
+	for i := range tenths { // a slope is a leak, a step is a peak that was kept
+		tenths[i] = x.watch(lasts / 10)
+		t.Logf("%3d %%: %s; %d visits", 10*(i+1), middle(tenths[i]), x.visits.Load())
 	}
 	after := x.usage()
 	took, to, indices := time.Since(began), x.totals(), x.pool.Indices()
@@ -253,13 +269,11 @@ func (x *turmoil) measureFor(ctx context.Context, lasts time.Duration) {
 		t.Fatal(err)
 	}
 	calm()
-	first, last := middle(samples[soakSamples/10:soakSamples*3/10]), middle(samples[soakSamples*8/10:])
+	share := (after.CPU() - before.CPU()).Seconds() / took.Seconds()
 	t.Logf("%s: %.1f %% of a core; %d packets arrived, %.0f a second, %d of them repaired; %d visits, %d changes of views, %d mutes, %d changes of lines",
-		took.Round(time.Second), 100*(after.CPU()-before.CPU()).Seconds()/took.Seconds(), to.Packets-from.Packets,
+		took.Round(time.Second), 100*share, to.Packets-from.Packets,
 		float64(to.Packets-from.Packets)/took.Seconds(), to.Repaired-from.Repaired, x.visits.Load(), x.views.Load(), x.mutes.Load(), x.changes.Load())
 	t.Logf("indices %+v", indices)
-	t.Logf("resident memory %.1f MB, then %.1f MB; goroutines %.0f, then %.0f; files %.0f, then %.0f",
-		first.rss/1e6, last.rss/1e6, first.goroutines, last.goroutines, first.files, last.files)
 	t.Logf("retransmitted %.0f, probes %.0f, paced %.0f, given up %.0f", metrics["sotto_sfu_forward_retransmitted_total"],
 		metrics["sotto_sfu_forward_probes_total"], metrics["sotto_sfu_forward_paced_total"], metrics["sotto_sfu_forward_pacer_dropped_total"])
 
@@ -269,12 +283,33 @@ func (x *turmoil) measureFor(ctx context.Context, lasts time.Duration) {
 	if indices.Packets < 1000 || to.Packets-from.Packets < 1000 || x.views.Load() == 0 || x.mutes.Load() == 0 || x.changes.Load() == 0 {
 		t.Error("that is no soak")
 	}
+	if x.visits.Load() == 0 && lasts >= time.Minute || indices.Wraps == 0 && lasts >= longSoak {
+		t.Error("nobody came, or no sequence number has gone round")
+	}
+	if aim := x.load.aim; aim > 0 && math.Abs(share-aim) > 0.02 {
+		t.Errorf("the load took %.1f %% of a core, not %.0f: is something else running?", 100*share, 100*aim)
+	}
+	x.judgeGrowth(middle(slices.Concat(tenths[1:3]...)), middle(slices.Concat(tenths[8:]...)), lasts)
+}
+
+// judgeGrowth compares what was held early on and towards the end.
+func (x *turmoil) judgeGrowth(first, last sample, lasts time.Duration) {
+	t := x.t
+	t.Logf("early on: %s", first)
+	t.Logf("at the end: %s", last)
+	if first.rss == 0 || first.packets == 0 || first.goroutines == 0 || first.files == 0 {
+		t.Error("the appliance does not say what it holds")
+	}
 	if lasts >= time.Minute { // before that it is still filling its pools
-		if last.rss > 1.1*first.rss+4e6 {
-			t.Errorf("resident memory has grown from %.1f to %.1f MB", first.rss/1e6, last.rss/1e6)
+		most := 1.1*first.rest() + 4e6
+		if lasts >= settledSoak {
+			most = 1.03 * first.rest()
 		}
-		if x.visits.Load() == 0 || indices.Wraps == 0 && lasts >= 10*time.Minute {
-			t.Error("nobody came, or no sequence number has gone round")
+		if last.rest() > most {
+			t.Errorf("resident memory without packets has grown from %.1f to %.1f MB", first.rest()/1e6, last.rest()/1e6)
+		}
+		if last.packets > first.packets*max(1, last.rate/first.rate)+2e6 {
+			t.Errorf("packets take %.1f MB where they took %.1f, which the rate does not explain", last.packets/1e6, first.packets/1e6)
 		}
 	}
 	// A visitor who is there takes a few; so does a request for metrics.
@@ -285,17 +320,22 @@ func (x *turmoil) measureFor(ctx context.Context, lasts time.Duration) {
 }
 
 // middle is the median of each figure.
-func middle(s []held) held {
-	of := func(f func(held) float64) float64 {
+func middle(samples []sample) sample {
+	of := func(f func(sample) float64) float64 {
 		var all []float64
-		for _, h := range s {
-			all = append(all, f(h))
+		for _, s := range samples {
+			all = append(all, f(s))
 		}
 		slices.Sort(all)
 		return all[len(all)/2]
 	}
-	return held{
-		of(func(h held) float64 { return h.rss }), of(func(h held) float64 { return h.heap }),
-		of(func(h held) float64 { return h.goroutines }), of(func(h held) float64 { return h.files }),
+	return sample{
+		rss:        of(func(s sample) float64 { return s.rss }),
+		packets:    of(func(s sample) float64 { return s.packets }),
+		heap:       of(func(s sample) float64 { return s.heap }),
+		goroutines: of(func(s sample) float64 { return s.goroutines }),
+		files:      of(func(s sample) float64 { return s.files }),
+		share:      of(func(s sample) float64 { return s.share }),
+		rate:       of(func(s sample) float64 { return s.rate }),
 	}
 }
