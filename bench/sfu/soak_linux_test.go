@@ -138,18 +138,16 @@ func (x *turmoil) impair(_ context.Context, r *rand.Rand) error {
 type sample struct {
 	rss     float64
 	packets float64 // bytes of rss in packet buffers: a second of every picture, for repairs. It follows the rate.
+	rest    float64 // of rss
 	heap    float64 // as large as it is let grow before the next collection: that follows what is in use, not what lies about
 
 	goroutines, files float64
 	share, rate       float64 // of a core; of each publisher's pictures
 }
 
-// rest is the resident memory that is not packets.
-func (s sample) rest() float64 { return s.rss - s.packets }
-
 func (s sample) String() string {
 	return fmt.Sprintf("%.1f %% of a core at %.2f Mbit/s; resident %.1f MB, without packets %.1f, heap %.1f; %.0f goroutines, %.0f files",
-		100*s.share, s.rate/1e6, s.rss/1e6, s.rest()/1e6, s.heap/1e6, s.goroutines, s.files)
+		100*s.share, s.rate/1e6, s.rss/1e6, s.rest/1e6, s.heap/1e6, s.goroutines, s.files)
 }
 
 func (x *turmoil) usage() proc.Usage {
@@ -178,6 +176,7 @@ func (x *turmoil) watch(lasts time.Duration) (samples []sample) {
 			goroutines: m["go_goroutines"], files: m["process_open_fds"],
 			share: (x.usage().CPU() - from.CPU()).Seconds() / time.Since(began).Seconds(), rate: float64(x.rate.Load()),
 		}
+		s.rest = s.rss - s.packets
 		samples = append(samples, s)
 		if x.load.aim > 0 { // in small steps: one sample says as much of the visitors as of the rate
 			x.rate.Store(int64(s.rate * (1 + x.load.aim - min(s.share, 1))))
@@ -301,12 +300,12 @@ func (x *turmoil) judgeGrowth(first, last sample, lasts time.Duration) {
 		t.Error("the appliance does not say what it holds")
 	}
 	if lasts >= time.Minute { // before that it is still filling its pools
-		most := 1.1*first.rest() + 4e6
+		most := 1.1*first.rest + 4e6
 		if lasts >= settledSoak {
-			most = 1.03 * first.rest()
+			most = 1.03 * first.rest
 		}
-		if last.rest() > most {
-			t.Errorf("resident memory without packets has grown from %.1f to %.1f MB", first.rest()/1e6, last.rest()/1e6)
+		if last.rest > most {
+			t.Errorf("resident memory without packets has grown from %.1f to %.1f MB", first.rest/1e6, last.rest/1e6)
 		}
 		if last.packets > first.packets*max(1, last.rate/first.rate)+2e6 {
 			t.Errorf("packets take %.1f MB where they took %.1f, which the rate does not explain", last.packets/1e6, first.packets/1e6)
@@ -332,6 +331,7 @@ func middle(samples []sample) sample {
 	return sample{
 		rss:        of(func(s sample) float64 { return s.rss }),
 		packets:    of(func(s sample) float64 { return s.packets }),
+		rest:       of(func(s sample) float64 { return s.rest }),
 		heap:       of(func(s sample) float64 { return s.heap }),
 		goroutines: of(func(s sample) float64 { return s.goroutines }),
 		files:      of(func(s sample) float64 { return s.files }),
