@@ -81,7 +81,7 @@ func openMeetings(ctx context.Context, cfg config.Config, dir string, page *tlsc
 	}
 	m.ownerToken = text
 	m.tokens = &signaling.Tokens{Signer: token.NewSigner(seed.Derive("tokens")), Owner: owner}
-	if m.store, err = store.Open(ctx, store.Config{Database: database(dir, cfg), Domains: domains(), Log: log}); err != nil {
+	if m.store, err = store.Open(ctx, store.Config{Database: database(dir, cfg), Domains: domains(), SmallCache: true, Log: log}); err != nil {
 		return nil, err
 	}
 	m.deeds = newDeeds(cfg.Activity, m.store, log, metrics)

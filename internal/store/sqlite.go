@@ -60,9 +60,11 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 		return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 	}
 	e := &sqliteEngine{counts: &s.counts, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
-	// The writer keeps 256 KiB of pages, and the system the others. Most of what it writes is the end of a log that it never reads: with
-	// SQLite's own 2 MB, which take twice that, the process grows with each of the first three thousand who join a meeting.
-	if e.writer, err = sql.Open("sqlite", address("cache_size(-256)")); err != nil {
+	var cache []string
+	if s.cfg.SmallCache {
+		cache = []string{"cache_size(-256)"}
+	}
+	if e.writer, err = sql.Open("sqlite", address(cache...)); err != nil {
 		return nil, err
 	}
 	if e.readers, err = sql.Open("sqlite", address("query_only(1)")); err != nil {

@@ -38,6 +38,9 @@ type Config struct {
 	Domains []*Domain
 	// Connections is how many transactions run at a time; SQLite writes in one more. [8]
 	Connections int
+	// SmallCache has SQLite's writer keep 256 KiB of pages instead of 2 MB, which take twice that. It is for who mostly writes the end
+	// of a log, and would grow for hours by pages that nobody reads.
+	SmallCache bool
 	// Patience is how long a database is waited for that is not reachable, which is longer than a failover takes, and how long a transaction is
 	// tried that others get in the way of. A context that ends before goes first. [40 s]
 	Patience time.Duration
