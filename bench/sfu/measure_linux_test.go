@@ -175,6 +175,9 @@ func TestSimulcast(t *testing.T) {
 			t.Errorf("line %d: %v", i, l)
 		}
 	}
+	if own := got["join_server_seconds_p99"]; own != 0.0 {
+		t.Errorf("%v s of a join over a line are said to be the server's", own)
+	}
 	page(t, c.Report)
 }
 

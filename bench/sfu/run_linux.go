@@ -374,7 +374,10 @@ func (r *run) receive(ctx context.Context, result *Result) error {
 func (r *run) arrive(ctx context.Context, a arrival) (err error) {
 	v := a.v
 	if v == nil {
-		v = &receiver{began: time.Now(), turns: sink.NewTurns(), left: &r.left, line: a.line, hears: r.load.publishers}
+		v = &receiver{began: time.Now(), left: &r.left, line: a.line, hears: r.load.publishers}
+		if a.line == nil { // a line's delay passes before the server's messages, and would count as its time
+			v.turns = sink.NewTurns()
+		}
 		if v.seat, err = r.seat(ctx, a.room, r.server.Local(), a.name, target.Media{}, v); err != nil {
 			return err
 		}
