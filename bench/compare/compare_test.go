@@ -118,6 +118,9 @@ func TestRelay(t *testing.T) {
 	if err != nil || strings.Count(string(text), "<svg") != 4 || !strings.Contains(string(text), "up 160 B bursts") || strings.Contains(string(text), "NaN") {
 		t.Errorf("page of %d bytes, %v", len(text), err)
 	}
+	if n := strings.Count(string(text), "The ends are"); n != 1 {
+		t.Errorf("what the ends are is said %d times", n)
+	}
 	if lines, err := os.ReadFile(results); err != nil || bytes.Count(lines, []byte("\n")) != 2 {
 		t.Errorf("results: %s, %v", lines, err)
 	}

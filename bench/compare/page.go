@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/bench/internal/report"
 	"github.com/sotto-edge/sotto/bench/internal/target"
@@ -85,10 +86,7 @@ func (t *table) row(s scenario, r row) []report.Cell {
 			c.Small = fmt.Sprintf("%s to %s", number(f.low), number(f.high))
 		}
 		if v, ok := t.ratio(s, r, server); ok && server != target.Sotto {
-			if c.Small != "" {
-				c.Small += " · "
-			}
-			c.Small += fmt.Sprintf("×%.2f", v)
+			c.Small = strings.TrimSpace(fmt.Sprintf("%s\n×%.2f", c.Small, v))
 		}
 		if server == target.Sotto && known {
 			c.Mark = report.Bad

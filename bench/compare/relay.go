@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -87,6 +88,7 @@ func printRelay(out io.Writer, r *turn.Result) {
 
 // pageRelay adds the relay to the page.
 func (t *table) pageRelay(p *report.Page) {
+	var notes []string // mostly the same for every engine
 	for _, r := range t.relayed {
 		own := r.Page()
 		name := "TURN relay, " + r.Servers[0].Engine + ": "
@@ -98,6 +100,12 @@ func (t *table) pageRelay(p *report.Page) {
 		}
 		p.Tables = append(p.Tables, own.Tables...)
 		p.Charts = append(p.Charts, own.Charts...)
-		p.Notes = append(append(p.Notes, name+own.Lead), own.Notes...)
+		p.Notes = append(p.Notes, name+own.Lead)
+		for _, n := range own.Notes {
+			if !slices.Contains(notes, n) {
+				notes = append(notes, n)
+			}
+		}
 	}
+	p.Notes = append(p.Notes, notes...)
 }

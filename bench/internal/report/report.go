@@ -41,7 +41,7 @@ type Table struct {
 // Cell is one of a table.
 type Cell struct {
 	Text  string
-	Small string // said below it
+	Small string // said below it, in as many lines as it has
 	Mark  Mark
 }
 
@@ -383,7 +383,7 @@ p { color: var(--soft); margin: .4rem 0; max-width: 48rem; }
 .scroll { overflow-x: auto; }
 table { border-collapse: collapse; width: 100%; } td, th { border-top: 1px solid var(--line); padding: .4rem .6rem .4rem 0; vertical-align: top; text-align: left; font-weight: 400; }
 th { border-top: 0; color: var(--soft); font-size: .85rem; vertical-align: bottom; } td + td, th + th { text-align: right; font-variant-numeric: tabular-nums; }
-td + td:not(:last-child) { white-space: nowrap; } td small { display: block; font-weight: 400; color: var(--soft); font-size: .8rem; } .good { color: var(--good); font-weight: 600; } .bad { color: var(--bad); font-weight: 600; }
+td + td:not(:last-child) { white-space: nowrap; } td small { display: block; white-space-collapse: preserve; font-weight: 400; color: var(--soft); font-size: .8rem; } .good { color: var(--good); font-weight: 600; } .bad { color: var(--bad); font-weight: 600; }
 svg { width: 100%; height: auto; display: block; } svg text { font-size: 13px; fill: var(--soft); } .grid { stroke: var(--line); fill: none; }
 svg .value { font-size: 12px; fill: var(--ink); } .spread { stroke: var(--ink); fill: none; opacity: .6; } path.limit { stroke: var(--bad); stroke-dasharray: 5 4; fill: none; } svg text.limit { fill: var(--bad); }
 .legend { min-height: 1.4rem; } .legend span { display: inline-block; margin-right: 1rem; color: var(--soft); font-size: .9rem; } .legend i { display: inline-block; width: .8em; height: .8em; border-radius: 2px; margin-right: .4em; background: var(--s); }
