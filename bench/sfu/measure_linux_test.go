@@ -105,6 +105,9 @@ func TestRun(t *testing.T) {
 		})
 	}
 	page(t, fan.Report)
+	if text, err := os.ReadFile(fan.Report); err != nil || !strings.Contains(string(text), "People join 4 at a time") {
+		t.Errorf("the page does not say how people joined: %v", err)
+	}
 	if st, err := os.Stat(fan.Profile); err != nil || st.Size() == 0 {
 		t.Errorf("no profile: %v", err)
 	}

@@ -198,6 +198,10 @@ func (r *Result) Page() report.Page {
 		p.Notes = append(p.Notes, "A join is shared out by turns: what passes before a message, of signaling or of media, belongs to the side that sends it. "+
 			"What the server sends while the client works counts as the server's, so that its share is an upper bound. It ends with the first packet of media, "+
 			"whose own wait is not in it: that is the publisher's rhythm.")
+		if r.load.joining > 1 && r.load.over == 0 {
+			p.Notes = append(p.Notes, fmt.Sprintf("People join %d at a time, as fast as they can, so that both shares hold the waiting for each other. "+
+				"With -joining 1 they take turns.", r.load.joining))
+		}
 	}
 	if r.load.over > 0 {
 		r.pageStorm(&p)
