@@ -354,7 +354,7 @@ function write(s, done, held) {
       const grown = (key) => m.grown(key, -Infinity, Infinity)
       figures.push({
         Name: `${seed}: Chromium's own count`,
-        Value: `decoded ${grown('framesDecoded')} of ${m.frames.length} shown, freezes ${grown('freezeCount')}, NACKs ${grown('nackCount')}, PLIs ${grown('pliCount')}, key frames ${grown('keyFramesDecoded')}, repaired ${grown('retransmittedPacketsReceived')}`,
+        Value: `decoded ${grown('framesDecoded')}, shown ${m.frames.length}, freezes ${grown('freezeCount')}, NACKs ${grown('nackCount')}, PLIs ${grown('pliCount')}, key frames ${grown('keyFramesDecoded')}, repaired ${grown('retransmittedPacketsReceived')}`,
       })
     }
   }
