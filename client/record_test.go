@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client"
-	"github.com/sotto-edge/sotto/internal/mux/muxtest"
+	"github.com/sotto-edge/sotto/internal/mediatest"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/signaling"
@@ -58,9 +58,9 @@ func play(ctx context.Context, t *testing.T, track *client.LocalTrack, start tim
 
 // warmUp sends pictures until the server has seen one: the first packets after a client says that it is connected may be lost. Those that
 // no key frame stands before are not recorded.
-func warmUp(t *testing.T, m *member, sig *muxtest.Signal, seal func([]byte) []byte) {
+func warmUp(t *testing.T, m *member, sig *mediatest.Signal, seal func([]byte) []byte) {
 	t.Helper()
-	each := time.NewTicker(time.Second / muxtest.FPS)
+	each := time.NewTicker(time.Second / mediatest.FPS)
 	defer each.Stop()
 	live := func(tr wire.Track) bool { return tr.Source == wire.Camera && tr.Live }
 	for end := time.Now().Add(patience); ; <-each.C {
@@ -75,14 +75,14 @@ func warmUp(t *testing.T, m *member, sig *muxtest.Signal, seal func([]byte) []by
 		if seal != nil {
 			u = seal(u)
 		}
-		if err := m.Local(wire.Camera).WriteFrame(u, time.Second/muxtest.FPS); err != nil {
+		if err := m.Local(wire.Camera).WriteFrame(u, time.Second/mediatest.FPS); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // recorded has Ann, a host, send the test signal, sealed or not, while the meeting is recorded, and returns the recording.
-func recorded(t *testing.T, sig *muxtest.Signal, picture, sound func([]byte) []byte) (path string, m record.Manifest) {
+func recorded(t *testing.T, sig *mediatest.Signal, picture, sound func([]byte) []byte) (path string, m record.Manifest) {
 	t.Helper()
 	s, dir := newRecordingServer(t)
 	meet := s.open(t)
@@ -102,7 +102,7 @@ func recorded(t *testing.T, sig *muxtest.Signal, picture, sound func([]byte) []b
 	start, done := time.Now(), make(chan struct{})
 	go func() {
 		defer close(done)
-		play(t.Context(), t, ann.Local(wire.Camera), start, sig.Frames, time.Second/muxtest.FPS, picture)
+		play(t.Context(), t, ann.Local(wire.Camera), start, sig.Frames, time.Second/mediatest.FPS, picture)
 	}()
 	play(t.Context(), t, ann.Local(wire.Microphone), start, sig.Sounds, 20*time.Millisecond, sound)
 	<-done
@@ -133,28 +133,28 @@ func recorded(t *testing.T, sig *muxtest.Signal, picture, sound func([]byte) []b
 // together within 40 ms. Row C8, as far as tracks by themselves go, and A3.
 func TestRecord(t *testing.T) {
 	t.Parallel()
-	sig, beat := muxtest.NewSignal(t), feel(t)
+	sig, beat := mediatest.NewSignal(t), feel(t)
 	path, m := recorded(t, sig, nil, nil)
 	late := beat.late().Seconds() // its clocks are read when it sends
 	var at [2]float64
 	for _, tr := range m.Tracks {
 		f := tr.Files[0]
 		file := filepath.Join(path, f.Name)
-		p := muxtest.NewProbe(t, file)
-		if f.Opaque || math.Abs(p.Duration-muxtest.Seconds) > 0.1 || math.Abs(f.DurationSeconds-muxtest.Seconds) > 0.1 {
+		p := mediatest.NewProbe(t, file)
+		if f.Opaque || math.Abs(p.Duration-mediatest.Seconds) > 0.1 || math.Abs(f.DurationSeconds-mediatest.Seconds) > 0.1 {
 			t.Errorf("%s: %+v, the manifest says %v s", f.Name, p, f.DurationSeconds)
 		}
 		if tr.Sync != record.SyncReports {
 			t.Errorf("%s is placed by %s", f.Name, tr.Sync)
 		}
 		if tr.Kind == "video" {
-			at[0] = tr.OffsetSeconds + muxtest.Flash(t, file)
+			at[0] = tr.OffsetSeconds + mediatest.Flash(t, file)
 			if p.Frames != len(sig.Frames) {
 				entry, _ := json.Marshal(tr)
 				t.Errorf("%d pictures of %d: %s", p.Frames, len(sig.Frames), entry)
 			}
 		} else {
-			at[1] = tr.OffsetSeconds + muxtest.Beep(t, file)
+			at[1] = tr.OffsetSeconds + mediatest.Beep(t, file)
 		}
 	}
 	t.Logf("flash at %.3f s, beep at %.3f s, apart %.1f ms", at[0], at[1], 1000*(at[1]-at[0]))
@@ -166,7 +166,7 @@ func TestRecord(t *testing.T) {
 // Media that is encrypted end to end is recorded as it came: no file holds any of what was said.
 func TestRecordEncrypted(t *testing.T) {
 	t.Parallel()
-	sig := muxtest.NewSignal(t)
+	sig := mediatest.NewSignal(t)
 	block, err := aes.NewCipher(make([]byte, 16))
 	if err != nil {
 		t.Fatal(err)

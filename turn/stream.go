@@ -13,7 +13,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/spool"
+	"github.com/sotto-edge/sotto/internal/sendqueue"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
@@ -126,7 +126,7 @@ type stream struct {
 	closed sync.Once
 
 	mu    sync.Mutex
-	later *spool.Spool // what is not to wait for the client
+	later *sendqueue.Queue // what is not to wait for the client
 	over  bool
 }
 
@@ -279,11 +279,11 @@ func (st *stream) deliver(b []byte, _ udp.Path) {
 }
 
 // spool returns what writes to the client beside the library. After the end it takes nothing.
-func (st *stream) spool() *spool.Spool {
+func (st *stream) spool() *sendqueue.Queue {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	if st.later == nil {
-		st.later = spool.New(st.Conn, spool.Config{Patience: writeLimit})
+		st.later = sendqueue.New(st.Conn, sendqueue.Config{Patience: writeLimit})
 		if st.over {
 			_ = st.later.Close()
 		}

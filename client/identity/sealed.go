@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/letter"
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 )
@@ -42,16 +42,16 @@ type line struct {
 	sending sync.Mutex
 	mu      sync.Mutex
 	ended   bool
-	waiting map[string]chan letter.Response
+	waiting map[string]chan httptunnel.Response
 }
 
 // RoundTrip implements http.RoundTripper.
 func (s *Sealed) RoundTrip(r *http.Request) (*http.Response, error) {
-	request, err := letter.FromHTTP(id.Secret(), r)
+	request, err := httptunnel.FromHTTP(id.Secret(), r)
 	if err != nil {
 		return nil, err
 	}
-	text, err := letter.Text(request)
+	text, err := httptunnel.Text(request)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (s *Sealed) connect(ctx context.Context) (*line, error) {
 		return nil, errors.Join(err, conn.Close())
 	}
 	own, cancel := context.WithCancel(context.Background()) // lives until it is ended, not as long as the request that began it
-	l = &line{conn: conn, session: session, cancel: cancel, gone: make(chan struct{}), waiting: map[string]chan letter.Response{}}
+	l = &line{conn: conn, session: session, cancel: cancel, gone: make(chan struct{}), waiting: map[string]chan httptunnel.Response{}}
 	go l.read(own)
 	s.mu.Lock()
 	s.line = l
@@ -190,7 +190,7 @@ func (l *line) read(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		answer, err := letter.ParseResponse(text)
+		answer, err := httptunnel.ParseResponse(text)
 		if err != nil {
 			return
 		}
@@ -203,12 +203,12 @@ func (l *line) read(ctx context.Context) {
 	}
 }
 
-func (l *line) ask(ctx context.Context, id string, text []byte) (letter.Response, error) {
-	w := make(chan letter.Response, 1)
+func (l *line) ask(ctx context.Context, id string, text []byte) (httptunnel.Response, error) {
+	w := make(chan httptunnel.Response, 1)
 	l.mu.Lock()
 	if l.ended {
 		l.mu.Unlock()
-		return letter.Response{}, ErrLine
+		return httptunnel.Response{}, ErrLine
 	}
 	l.waiting[id] = w
 	l.mu.Unlock()
@@ -225,7 +225,7 @@ func (l *line) ask(ctx context.Context, id string, text []byte) (letter.Response
 		l.mu.Lock()
 		delete(l.waiting, id)
 		l.mu.Unlock()
-		return letter.Response{}, ctx.Err()
+		return httptunnel.Response{}, ctx.Err()
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity"
-	"github.com/sotto-edge/sotto/internal/disk"
-	"github.com/sotto-edge/sotto/internal/letter"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -113,7 +113,7 @@ func (c identityServe) serve(ctx context.Context, env environment) (err error) {
 		return err
 	}
 	through, err := sealed.New(sealed.Config{
-		Answer: func(ctx context.Context, text []byte) []byte { return letter.Answer(ctx, service, text) }, Log: log,
+		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, service, text) }, Log: log,
 	}, by)
 	if err != nil {
 		return err
@@ -221,7 +221,7 @@ func certificates(file string) ([][]byte, error) {
 // ofService reads the certificate that a service has made for itself. Its folder is its own: it could have put anything there.
 func ofService(dir string) ([][]byte, error) {
 	file := known.CertificateFile(dir)
-	text, err := disk.Read(file, 64<<10)
+	text, err := atomicfile.Read(file, 64<<10)
 	if err != nil {
 		return nil, err
 	}

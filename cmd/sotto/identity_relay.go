@@ -21,10 +21,10 @@ import (
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/socket"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
@@ -139,13 +139,13 @@ func copyCertificate(dir, to string) error {
 	if had, err := os.ReadFile(to); err == nil && bytes.Equal(had, text) {
 		return nil
 	}
-	return disk.Put(to, text, 0o644)
+	return atomicfile.Put(to, text, 0o644)
 }
 
 // overUnix returns a transport to a service behind a Unix socket, whatever the host in its URLs.
 func overUnix(path string) *http.Transport {
 	return &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return socket.Dial(ctx, path)
+		return unixsock.Dial(ctx, path)
 	}}
 }
 

@@ -14,7 +14,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -263,7 +263,7 @@ func (c kmsServe) unseal(ctx context.Context, database *store.Store, env environ
 	keeper, err := c.By.keeper(env, c.SealKey, c.Data)
 	fresh := !c.By.set() && errors.Is(err, fs.ErrNotExist)
 	if fresh {
-		if err = disk.Folder(filepath.Dir(c.SealKey)); err == nil {
+		if err = atomicfile.Folder(filepath.Dir(c.SealKey)); err == nil {
 			keeper, err = seal.NewFile(c.SealKey, c.Data)
 		}
 	}

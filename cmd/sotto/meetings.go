@@ -18,9 +18,9 @@ import (
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/porter"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/kms/relay"
@@ -63,7 +63,7 @@ type meetings struct {
 }
 
 // openMeetings opens the media port. Nothing is served before the handler is.
-func openMeetings(ctx context.Context, cfg config.Config, dir string, page *tlscert.Source, port *porter.Porter, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
+func openMeetings(ctx context.Context, cfg config.Config, dir string, page *tlscert.Source, port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
 	m := &meetings{}
 	defer func() {
 		if err != nil {
@@ -203,7 +203,7 @@ func openMeetings(ctx context.Context, cfg config.Config, dir string, page *tlsc
 }
 
 // openStreams takes media over TCP in.
-func (m *meetings) openStreams(port *porter.Porter, log *slog.Logger, metrics *obs.Metrics) {
+func (m *meetings) openStreams(port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) {
 	m.streams = icetcp.New(icetcp.Config{Receiver: m.node})
 	m.node.Carry(udp.Stream, m.streams)
 	m.streaming.Go(func() {

@@ -21,8 +21,8 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/porter"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -95,7 +95,7 @@ type appliance struct {
 	page       *tlscert.Source
 	meetings   *meetings
 	ownerToken string
-	porter     *porter.Porter // of the port of the page
+	porter     *tcpmux.Mux // of the port of the page
 	public     *server
 	admin      *server
 	services   []*run.Child
@@ -126,7 +126,7 @@ func (a *appliance) open(ctx context.Context) error {
 	if a.porter, err = openPort(a.cfg, a.page); err != nil {
 		return err
 	}
-	obs.Expose(metrics, "sotto_port", "connections to the port of the page", func() (porter.Stats, error) { return a.porter.Stats(), nil })
+	obs.Expose(metrics, "sotto_port", "connections to the port of the page", func() (tcpmux.Stats, error) { return a.porter.Stats(), nil })
 	if a.meetings, err = openMeetings(ctx, a.cfg, a.dir, a.page, a.porter, a.log, metrics); err != nil {
 		return err
 	}
@@ -332,12 +332,12 @@ type server struct {
 }
 
 // openPort opens the port of the page, which carries other things beside it.
-func openPort(cfg config.Config, page *tlscert.Source) (*porter.Porter, error) {
+func openPort(cfg config.Config, page *tlscert.Source) (*tcpmux.Mux, error) {
 	l, err := net.Listen("tcp", cfg.Server.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("server.listen: %w (`sotto doctor` says more)", err)
 	}
-	return porter.New(l, porter.Config{TLS: webTLS(page), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
+	return tcpmux.New(l, tcpmux.Config{TLS: webTLS(page), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
 }
 
 // webTLS is what the page is served with.
@@ -348,7 +348,7 @@ func webTLS(page *tlscert.Source) *tls.Config {
 }
 
 // behind serves what a port has for HTTP.
-func behind(p *porter.Porter, page *tlscert.Source, h http.Handler, log *slog.Logger) *server {
+func behind(p *tcpmux.Mux, page *tlscert.Source, h http.Handler, log *slog.Logger) *server {
 	s := newServer(page, knowTLS(h), log)
 	s.listener, s.secure, s.http.TLSConfig = p.Web, true, webTLS(page)
 	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }

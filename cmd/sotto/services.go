@@ -19,7 +19,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/doctor"
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -100,7 +100,7 @@ func (s service) prepare(dir string) (int, error) {
 		}
 	}
 	for _, folder := range s.folders {
-		if err := disk.Folder(folder); err != nil {
+		if err := atomicfile.Folder(folder); err != nil {
 			return 0, err
 		}
 		if os.Geteuid() == 0 {

@@ -20,7 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/porter"
+	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
@@ -88,7 +88,7 @@ func credentials(cfg *auth.Config, users, secrets []string) {
 }
 
 // open starts the server.
-func (r *relayServers) open(cfg config.Config, page *tlscert.Source, port *porter.Porter, node *sfu.Node, metrics *obs.Metrics) (err error) {
+func (r *relayServers) open(cfg config.Config, page *tlscert.Source, port *tcpmux.Mux, node *sfu.Node, metrics *obs.Metrics) (err error) {
 	own, err := machineAddresses()
 	if err != nil {
 		return err
@@ -417,7 +417,7 @@ func uris(cfg config.Config, tc turn.Config, p ports) []string {
 type ports struct{ plain, secure, page uint16 }
 
 // pagePort is the port of the page as clients reach it: with somebody else's in front it is not the one that is listened on.
-func pagePort(cfg config.Config, p *porter.Porter) uint16 {
+func pagePort(cfg config.Config, p *tcpmux.Mux) uint16 {
 	if u, err := url.Parse(cfg.Server.URL); err == nil && u.Host != "" {
 		if port, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
 			return uint16(port)

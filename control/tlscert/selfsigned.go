@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 const (
@@ -149,7 +149,7 @@ func writeFile(name string, text []byte, mode os.FileMode) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return fmt.Errorf("tlscert: %w", err)
 	}
-	if err := disk.Put(name, text, mode); err != nil {
+	if err := atomicfile.Put(name, text, mode); err != nil {
 		return fmt.Errorf("tlscert: write %s: %w", name, err)
 	}
 	return nil

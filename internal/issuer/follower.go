@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -111,7 +111,7 @@ func (f *Follower) keep(document string) error {
 	if f.cfg.Keep == "" {
 		return nil
 	}
-	if err := disk.Put(f.cfg.Keep, []byte(document+"\n"), 0o600); err != nil {
+	if err := atomicfile.Put(f.cfg.Keep, []byte(document+"\n"), 0o600); err != nil {
 		return fmt.Errorf("issuer: %w", err)
 	}
 	return nil

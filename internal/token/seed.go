@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 const redacted = "redacted"
@@ -124,7 +124,7 @@ func LoadLine(path string, fresh func() string) (string, error) {
 	if err := os.Link(aside.Name(), path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", err
 	}
-	if err := disk.Sync(filepath.Dir(path)); err != nil { // what is made from it may be on other disks by then
+	if err := atomicfile.Sync(filepath.Dir(path)); err != nil { // what is made from it may be on other disks by then
 		return "", err
 	}
 	text, err = os.ReadFile(path)

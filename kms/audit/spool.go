@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -83,7 +83,7 @@ func (s *Spool) fresh() error {
 	head := make([]byte, spoolHead)
 	copy(head, spoolMark)
 	_, _ = rand.Read(head[len(spoolMark):])
-	if err := disk.Put(s.path, head, 0o600); err != nil {
+	if err := atomicfile.Put(s.path, head, 0o600); err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
 	f, err := os.OpenFile(s.path, os.O_RDWR, 0o600)
@@ -233,7 +233,7 @@ func (s *Spool) Drain(ctx context.Context, db *store.Store, l *Log) (int, error)
 		if !repeated {
 			total += len(rows)
 		}
-		if err := errors.Join(os.Remove(aside), disk.Sync(filepath.Dir(aside))); err != nil {
+		if err := errors.Join(os.Remove(aside), atomicfile.Sync(filepath.Dir(aside))); err != nil {
 			return total, fmt.Errorf("audit: %w", err)
 		}
 		s.mu.Lock()

@@ -20,7 +20,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/socket"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
@@ -52,7 +52,7 @@ func Unix(path string) (net.Listener, error) {
 // Dial returns how a relay reaches a KMS behind a Unix socket.
 func Dial(path string) relay.Dial {
 	return func(ctx context.Context) (link.Conn, error) {
-		c, err := socket.Dial(ctx, path)
+		c, err := unixsock.Dial(ctx, path)
 		if err != nil {
 			return nil, fmt.Errorf("door: %w", err)
 		}

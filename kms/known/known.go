@@ -19,7 +19,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
 )
@@ -124,7 +124,7 @@ func certify(cfg Config, now time.Time) error {
 func write(path, kind string, der []byte) error {
 	text := pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 	defer clear(text)
-	if err := disk.Put(path, text, 0o600); err != nil {
+	if err := atomicfile.Put(path, text, 0o600); err != nil {
 		return fmt.Errorf("known: %w", err)
 	}
 	return nil

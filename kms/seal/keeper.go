@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 // Keeper wraps and unwraps root keys by what is kept apart from the database: shares, a file, a hardware module.
@@ -93,7 +93,7 @@ func NewFile(path, apart string) (Keeper, error) {
 	_, err = f.Write(line)
 	clear(line)
 	// What it opens is written elsewhere, and must never be there without it: nor without its name.
-	if err = errors.Join(err, f.Sync(), f.Close(), disk.Sync(filepath.Dir(path))); err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close(), atomicfile.Sync(filepath.Dir(path))); err != nil {
 		clear(key)
 		return nil, errors.Join(fmt.Errorf("seal: %w", err), os.Remove(path))
 	}

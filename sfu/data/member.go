@@ -15,7 +15,7 @@ import (
 	"github.com/pion/sctp"
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/silence"
+	"github.com/sotto-edge/sotto/internal/pionlog"
 )
 
 // Member is one participant's data. Its methods may be called from any goroutine, and none of them blocks.
@@ -114,7 +114,7 @@ func (m *Member) run() {
 	defer m.Close()
 	a, err := sctp.ServerWithOptions(
 		sctp.WithNetConn(m.conn), sctp.WithMTU(mtu), sctp.WithMaxReceiveBufferSize(receiveBuffer),
-		sctp.WithMaxMessageSize(uint32(m.hub.cfg.MessageBytes)), sctp.WithLoggerFactory(silence.Logger{}),
+		sctp.WithMaxMessageSize(uint32(m.hub.cfg.MessageBytes)), sctp.WithLoggerFactory(pionlog.Logger{}),
 	)
 	if err != nil {
 		return
@@ -172,7 +172,7 @@ type message struct {
 // serve is the goroutine of a channel that the client has opened.
 func (m *Member) serve(s *sctp.Stream, full bool) {
 	defer func() { _ = s.Close() }()
-	cfg := datachannel.Config{LoggerFactory: silence.Logger{}}
+	cfg := datachannel.Config{LoggerFactory: pionlog.Logger{}}
 	_ = s.SetReadDeadline(time.Now().Add(openPatience)) // it never fails
 	dc, err := datachannel.Server(s, &cfg)
 	_ = s.SetReadDeadline(time.Time{})

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/network"
-	"github.com/sotto-edge/sotto/internal/spool"
+	"github.com/sotto-edge/sotto/internal/sendqueue"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
 
@@ -67,7 +67,7 @@ type Server struct {
 type conn struct {
 	net.Conn
 	path  udp.Path
-	out   *spool.Spool
+	out   *sendqueue.Queue
 	began time.Time
 	said  atomic.Int64 // when something was last sent, since began
 }
@@ -122,7 +122,7 @@ func (s *Server) take(c net.Conn) *conn {
 	if s.closed || !remote.IsValid() || left <= 0 || s.from.Greedy(from, left) || s.conns[x.path] != nil {
 		return nil
 	}
-	x.out = spool.New(c, spool.Config{})
+	x.out = sendqueue.New(c, sendqueue.Config{})
 	s.conns[x.path] = x
 	s.from.Take(from)
 	s.running.Add(1)

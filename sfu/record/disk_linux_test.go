@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/mux/muxtest"
+	"github.com/sotto-edge/sotto/internal/mediatest"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
@@ -83,7 +83,7 @@ func TestDiskFull(t *testing.T) {
 		if tr.NotWritten == 0 {
 			continue
 		}
-		if p := muxtest.NewProbe(t, filepath.Join(path, tr.Files[0].Name)); math.Abs(p.Duration-55) > 0.5 {
+		if p := mediatest.NewProbe(t, filepath.Join(path, tr.Files[0].Name)); math.Abs(p.Duration-55) > 0.5 {
 			t.Errorf("%s: %+v", tr.Kind, p)
 		}
 	}
@@ -169,7 +169,7 @@ func TestFileLimit(t *testing.T) {
 				}
 				sum := 0.0
 				for _, f := range files {
-					sum += muxtest.NewProbe(t, filepath.Join(path, f.Name)).Duration
+					sum += mediatest.NewProbe(t, filepath.Join(path, f.Name)).Duration
 				}
 				if last := files[len(files)-1]; sum < 20 || math.Abs(last.OffsetSeconds+last.DurationSeconds-30) > 2 || len(files) > 6 {
 					t.Errorf("%d files of %v s together, the last at %v s", len(files), sum, last.OffsetSeconds)

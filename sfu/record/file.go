@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/mux"
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
 // file is one file of a track, in one format. Positions are from the file's start.
@@ -60,7 +60,7 @@ func (d *disk) close() {
 // sound writes Opus into Ogg.
 type sound struct {
 	d   *disk
-	ogg *mux.Ogg
+	ogg *container.Ogg
 }
 
 func newSound(d *disk, name string, serial uint32) (*sound, error) {
@@ -68,7 +68,7 @@ func newSound(d *disk, name string, serial uint32) (*sound, error) {
 	if err != nil {
 		return nil, err
 	}
-	ogg, err := mux.NewOgg(w, serial, 2)
+	ogg, err := container.NewOgg(w, serial, 2)
 	if err != nil {
 		d.remove()
 		return nil, fmt.Errorf("record: %w", err)
@@ -80,7 +80,7 @@ func (s *sound) write(p *packet, pos int64) error {
 	if p.codec != rtp.Opus {
 		return nil
 	}
-	return s.ogg.Write((pos*mux.OpusRate+5e8)/1e9, p.payload())
+	return s.ogg.Write((pos*container.OpusRate+5e8)/1e9, p.payload())
 }
 
 func (s *sound) settle(all bool) error {
@@ -96,7 +96,7 @@ func (s *sound) finish() error {
 }
 
 func (s *sound) written() int64  { return s.ogg.Written() }
-func (s *sound) duration() int64 { return s.ogg.End() * 1e9 / mux.OpusRate }
+func (s *sound) duration() int64 { return s.ogg.End() * 1e9 / container.OpusRate }
 
 // pictures puts packets together and writes them into Matroska. The file is made with the first key frame, whose size it tells.
 type pictures struct {
@@ -104,8 +104,8 @@ type pictures struct {
 	name  func(extension string) string
 	codec rtp.Codec
 	entry *FileEntry
-	dep   *mux.Depacketizer
-	file  *mux.Matroska
+	dep   *container.Depacketizer
+	file  *container.Matroska
 
 	ts       uint32 // of the packet at hand
 	pos      int64  // and its position
@@ -120,7 +120,7 @@ type pictures struct {
 
 func newPictures(d *disk, c rtp.Codec, entry *FileEntry, name func(string) string, gap func(from, to int64)) *pictures {
 	v := &pictures{d: d, name: name, codec: c, entry: entry, shown: -1, gap: gap}
-	v.dep = mux.NewDepacketizer(c, v.picture)
+	v.dep = container.NewDepacketizer(c, v.picture)
 	return v
 }
 
@@ -139,7 +139,7 @@ func (v *pictures) write(p *packet, pos int64) error {
 	return v.err
 }
 
-func (v *pictures) picture(p *mux.Picture) {
+func (v *pictures) picture(p *container.Picture) {
 	if p.Doubtful {
 		v.doubtful++
 		v.skip()
@@ -183,14 +183,14 @@ func (v *pictures) skip() {
 // waiting says that nothing is written before the next key frame.
 func (v *pictures) waiting() bool { return v.skipping || v.dep.Waiting() }
 
-func (v *pictures) begin(p *mux.Picture) error {
-	cfg := mux.VideoConfig{Codec: v.codec, Width: p.Width, Height: p.Height, Private: p.Private}
+func (v *pictures) begin(p *container.Picture) error {
+	cfg := container.VideoConfig{Codec: v.codec, Width: p.Width, Height: p.Height, Private: p.Private}
 	name := v.name(cfg.Extension())
 	w, err := v.d.open(name)
 	if err != nil {
 		return err
 	}
-	m, err := mux.NewMatroska(w, cfg)
+	m, err := container.NewMatroska(w, cfg)
 	if err != nil {
 		v.d.remove()
 		return fmt.Errorf("record: %w", err)
@@ -235,7 +235,7 @@ func (v *pictures) duration() int64 {
 // raw stores packets as they came.
 type raw struct {
 	d     *disk
-	dump  *mux.Dump
+	dump  *container.Dump
 	since int64 // position of the last settling
 }
 
@@ -249,7 +249,7 @@ func newRaw(d *disk, name, index string, start int64) (*raw, error) {
 		d.remove()
 		return nil, err
 	}
-	dump, err := mux.NewDump(w, x, start)
+	dump, err := container.NewDump(w, x, start)
 	if err != nil {
 		d.remove()
 		return nil, fmt.Errorf("record: %w", err)

@@ -1,8 +1,8 @@
 package record
 
 import (
-	"github.com/sotto-edge/sotto/internal/mux"
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 )
 
 // What is held back until it is clear whether payloads are what the codec writes.
@@ -29,12 +29,12 @@ type judge struct {
 	configs   uint32 // of Opus, a bit each
 	last      packet
 	have      bool
-	dep       *mux.Depacketizer
+	dep       *container.Depacketizer
 }
 
 func newJudge(c rtp.Codec) *judge {
 	j := new(judge)
-	j.dep = mux.NewDepacketizer(c, func(p *mux.Picture) {
+	j.dep = container.NewDepacketizer(c, func(p *container.Picture) {
 		if p.Doubtful {
 			j.bad++
 		} else {
@@ -78,9 +78,9 @@ func (j *judge) sound(p *packet) {
 		j.bad++
 		return
 	}
-	samples, ok := mux.OpusSamples(p.payload())
+	samples, ok := container.OpusSamples(p.payload())
 	if ok && j.have && p.number == j.last.number+1 {
-		n, _ := mux.OpusSamples(j.last.payload())
+		n, _ := container.OpusSamples(j.last.payload())
 		ok = int32(p.ts-j.last.ts) >= int32(n)
 	}
 	j.configs |= 1 << (p.payload()[0] >> 3)

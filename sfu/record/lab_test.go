@@ -11,7 +11,7 @@ import (
 	pionrtp "github.com/pion/rtp"
 	"github.com/pion/rtp/codecs"
 
-	"github.com/sotto-edge/sotto/internal/mux/muxtest"
+	"github.com/sotto-edge/sotto/internal/mediatest"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
@@ -20,7 +20,7 @@ import (
 const (
 	sec = int64(1e9)
 	ms  = int64(1e6)
-	fps = muxtest.FPS
+	fps = mediatest.FPS
 )
 
 // patience is how long a test waits for what a recorder does in a moment.
@@ -30,12 +30,12 @@ const patience = time.Minute
 var epoch = time.Date(2026, 11, 24, 10, 0, 0, 0, time.UTC)
 
 // encoded is made once for all tests.
-var encoded *muxtest.Signal
+var encoded *mediatest.Signal
 
-func newSignal(t testing.TB) *muxtest.Signal {
+func newSignal(t testing.TB) *mediatest.Signal {
 	t.Helper()
 	if encoded == nil {
-		encoded = muxtest.NewSignal(t)
+		encoded = mediatest.NewSignal(t)
 	}
 	return encoded
 }
@@ -101,7 +101,7 @@ func (s *stream) report(at int64) {
 func (s *stream) note(k tap.Kind, at int64) { s.ring.Put(&tap.Record{Kind: k, At: s.start + at}) }
 
 // pictures and sounds send the part of the signal between two media times.
-func (s *stream) pictures(sig *muxtest.Signal, from, to int64) {
+func (s *stream) pictures(sig *mediatest.Signal, from, to int64) {
 	for i, f := range sig.Frames {
 		if at := int64(i) * sec / fps; at >= from && at < to {
 			s.send(at, f, f[0]&1 == 0)
@@ -109,7 +109,7 @@ func (s *stream) pictures(sig *muxtest.Signal, from, to int64) {
 	}
 }
 
-func (s *stream) sounds(sig *muxtest.Signal, from, to int64) {
+func (s *stream) sounds(sig *mediatest.Signal, from, to int64) {
 	for i, p := range sig.Sounds {
 		if at := int64(i) * 20 * ms; at >= from && at < to {
 			s.send(at, p, false)

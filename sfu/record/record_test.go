@@ -16,7 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sotto-edge/sotto/internal/mux/muxtest"
+	"github.com/sotto-edge/sotto/internal/mediatest"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/tap"
@@ -67,11 +67,11 @@ func TestSync(t *testing.T) {
 					t.Fatalf("track %d: %+v", i, tr)
 				}
 				file := filepath.Join(path, tr.Files[0].Name)
-				want, begins := 5.0, muxtest.Flash
+				want, begins := 5.0, mediatest.Flash
 				if tr.Kind == "audio" {
-					want, begins = 4.3, muxtest.Beep
+					want, begins = 4.3, mediatest.Beep
 				}
-				p := muxtest.NewProbe(t, file)
+				p := mediatest.NewProbe(t, file)
 				if math.Abs(p.Duration-want) > 0.01 || math.Abs(tr.Files[0].DurationSeconds-want) > 0.01 {
 					t.Errorf("%s lasts %v s, by the manifest %v, want %v", file, p.Duration, tr.Files[0].DurationSeconds, want)
 				}
@@ -135,17 +135,17 @@ func TestGaps(t *testing.T) {
 		t.Errorf("mutes: %+v", at.Mutes)
 	}
 	file := filepath.Join(path, at.Files[0].Name)
-	if p := muxtest.NewProbe(t, file); math.Abs(p.Duration-65) > 0.05 {
+	if p := mediatest.NewProbe(t, file); math.Abs(p.Duration-65) > 0.05 {
 		t.Errorf("it lasts %v s", p.Duration)
 	}
-	if on := muxtest.Beep(t, file); math.Abs(on-62) > 0.05 {
+	if on := mediatest.Beep(t, file); math.Abs(on-62) > 0.05 {
 		t.Errorf("the beep is at %v s", on)
 	}
 	vt := m.Tracks[1]
 	if vt.Lost != 1 || len(vt.Gaps) != 1 || vt.Gaps[0].Seconds < 0.05 || vt.Gaps[0].Seconds > 1 {
 		t.Errorf("%d packets of pictures lost, gaps %+v", vt.Lost, vt.Gaps)
 	}
-	if p := muxtest.NewProbe(t, filepath.Join(path, vt.Files[0].Name)); p.Frames >= 150 || p.Frames < 120 {
+	if p := mediatest.NewProbe(t, filepath.Join(path, vt.Files[0].Name)); p.Frames >= 150 || p.Frames < 120 {
 		t.Errorf("%d pictures", p.Frames)
 	}
 }
@@ -186,10 +186,10 @@ func TestStall(t *testing.T) {
 			a.sounds(sig, tt.until, 5*sec)
 			path, m := finish(t, dir, rec)
 			tr := m.Tracks[0]
-			if p := muxtest.NewProbe(t, filepath.Join(path, tr.Files[0].Name)); math.Abs(p.Duration-tt.seconds) > 0.02 {
+			if p := mediatest.NewProbe(t, filepath.Join(path, tr.Files[0].Name)); math.Abs(p.Duration-tt.seconds) > 0.02 {
 				t.Errorf("it lasts %v s, want %v", p.Duration, tt.seconds)
 			}
-			if on, want := muxtest.Beep(t, filepath.Join(path, tr.Files[0].Name)), muxtest.FlashAt+tt.seconds-5; math.Abs(on-want) > 0.04 {
+			if on, want := mediatest.Beep(t, filepath.Join(path, tr.Files[0].Name)), mediatest.FlashAt+tt.seconds-5; math.Abs(on-want) > 0.04 {
 				t.Errorf("the beep is at %v s, want %v", on, want)
 			}
 			if want := epoch.Add(time.Second).Sub(m.StartedAt).Seconds() + 0.01; math.Abs(tr.OffsetSeconds-want) > 0.02 {
@@ -229,7 +229,7 @@ func TestPushToTalk(t *testing.T) {
 		}
 	}
 	path, m := finish(t, dir, rec)
-	if p := muxtest.NewProbe(t, filepath.Join(path, m.Tracks[0].Files[0].Name)); math.Abs(p.Duration-seconds) > 0.21 {
+	if p := mediatest.NewProbe(t, filepath.Join(path, m.Tracks[0].Files[0].Name)); math.Abs(p.Duration-seconds) > 0.21 {
 		t.Errorf("it lasts %v s, want %d", p.Duration, seconds)
 	}
 }
@@ -339,7 +339,7 @@ func TestReorder(t *testing.T) {
 	if tr := m.Tracks[0]; tr.Lost != 0 || tr.Late != 0 || len(tr.Gaps) != 0 {
 		t.Errorf("%+v", tr)
 	}
-	if p := muxtest.NewProbe(t, filepath.Join(path, m.Tracks[0].Files[0].Name)); p.Frames != len(sig.Frames) {
+	if p := mediatest.NewProbe(t, filepath.Join(path, m.Tracks[0].Files[0].Name)); p.Frames != len(sig.Frames) {
 		t.Errorf("%d pictures of %d", p.Frames, len(sig.Frames))
 	}
 }
@@ -376,10 +376,10 @@ func TestLayers(t *testing.T) {
 			t.Errorf("layers %+v, want %+v", tr.Layers, want)
 		}
 		file := filepath.Join(path, tr.Files[0].Name)
-		if on := muxtest.Flash(t, file); math.Abs(on-muxtest.FlashAt) > 0.04 || len(tr.Files) != 1 {
+		if on := mediatest.Flash(t, file); math.Abs(on-mediatest.FlashAt) > 0.04 || len(tr.Files) != 1 {
 			t.Errorf("reports %t: the flash is at %v s", reports, on)
 		}
-		if p := muxtest.NewProbe(t, file); p.Frames != len(sig.Frames) || math.Abs(p.Duration-5) > 0.05 {
+		if p := mediatest.NewProbe(t, file); p.Frames != len(sig.Frames) || math.Abs(p.Duration-5) > 0.05 {
 			t.Errorf("%+v", p)
 		}
 		if len(tr.Gaps) != 0 {
@@ -455,7 +455,7 @@ func TestTurnsOpaque(t *testing.T) {
 	if len(f) != 2 || f[0].Opaque || !f[1].Opaque || f[1].OffsetSeconds < 2 || f[1].OffsetSeconds > 3.1 {
 		t.Fatalf("%+v %+v", f[0], f[len(f)-1])
 	}
-	if p := muxtest.NewProbe(t, filepath.Join(path, f[0].Name)); p.Frames != 2*fps {
+	if p := mediatest.NewProbe(t, filepath.Join(path, f[0].Name)); p.Frames != 2*fps {
 		t.Errorf("%d pictures", p.Frames)
 	}
 }
@@ -478,7 +478,7 @@ func TestCodecChange(t *testing.T) {
 		t.Fatalf("%d files", len(f))
 	}
 	last := f[len(f)-1]
-	if p := muxtest.NewProbe(t, filepath.Join(path, last.Name)); p.Frames != 3*fps || math.Abs(last.OffsetSeconds-2) > 0.01 {
+	if p := mediatest.NewProbe(t, filepath.Join(path, last.Name)); p.Frames != 3*fps || math.Abs(last.OffsetSeconds-2) > 0.01 {
 		t.Errorf("%+v: %d pictures", last, p.Frames)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/mux"
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/record/internal/container"
 	"github.com/sotto-edge/sotto/sfu/tap"
 )
 
@@ -274,10 +274,10 @@ func (t *track) write(p *packet) {
 	t.wrote(t.file.write(p, pos))
 	switch f := t.file.(type) {
 	case *sound:
-		n, ok := mux.OpusSamples(p.payload())
+		n, ok := container.OpusSamples(p.payload())
 		switch {
 		case ok && p.codec == rtp.Opus:
-			t.end = p.pos + int64(n)*1e9/mux.OpusRate
+			t.end = p.pos + int64(n)*1e9/container.OpusRate
 			t.doubtful = max(0, t.doubtful-1)
 		case p.to > p.from:
 			t.entry.Malformed++

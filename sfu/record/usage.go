@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	space "github.com/sotto-edge/sotto/internal/disk"
+	space "github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 // measure adds up what recordings take now: some may have been deleted.

@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 // Folder is a folder inside another one, which has to be there: where a share is not mounted, nothing is written to the disk below it.
@@ -40,7 +40,7 @@ func (f Folder) Put(ctx context.Context, name string, from *os.File) error {
 	if err := errors.Join(err, to.Sync(), to.Close()); err != nil {
 		return errors.Join(fmt.Errorf("place: %w", err), os.Remove(aside))
 	}
-	if err := errors.Join(os.Rename(aside, f.path(name)), disk.Sync(dir)); err != nil {
+	if err := errors.Join(os.Rename(aside, f.path(name)), atomicfile.Sync(dir)); err != nil {
 		return fmt.Errorf("place: %w", err)
 	}
 	return nil

@@ -25,7 +25,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/sotto-edge/sotto/control/backup"
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 // A backup is restored for trial once in any month: an incremental one, which proves two files, if there is one within a day.
@@ -87,7 +87,7 @@ func Open(cfg Config) (*Keeper, error) {
 	if _, err := age.Encrypt(io.Discard, cfg.Keys...); err != nil {
 		return nil, fmt.Errorf("backup: keys: %w", err)
 	}
-	if err := disk.Folder(cfg.Dir); err != nil {
+	if err := atomicfile.Folder(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
 	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}}
@@ -210,7 +210,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 
 // room says whether so much more can be written beside the data.
 func (k *Keeper) room(more int64) error {
-	if free, ok := disk.Free(k.cfg.Dir); ok && free < more+spared {
+	if free, ok := atomicfile.Free(k.cfg.Dir); ok && free < more+spared {
 		return fmt.Errorf("%s has room for %d MiB, and needs it for %d: make some", k.cfg.Dir, free>>20, (more+spared)>>20)
 	}
 	return nil
@@ -219,7 +219,7 @@ func (k *Keeper) room(more int64) error {
 func (k *Keeper) remember(m memory) error {
 	text, err := json.Marshal(m)
 	if err == nil {
-		err = disk.Put(k.file, text, 0o600)
+		err = atomicfile.Put(k.file, text, 0o600)
 	}
 	if err == nil {
 		k.known = m

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/disk"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
 // Status is how the backups in a place are. It lies in a file, for other processes to see.
@@ -25,7 +25,7 @@ type Status struct {
 
 // Read returns how the backups in a place are, by the folder and the place of a Config. The folder may be another user's.
 func Read(dir, where string) (s Status, err error) {
-	text, err := disk.Read(stateFile(dir, where, "status"), 64<<10)
+	text, err := atomicfile.Read(stateFile(dir, where, "status"), 64<<10)
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
@@ -37,7 +37,7 @@ func (s Status) write(dir, where string) error {
 	if err != nil {
 		return err
 	}
-	return disk.Put(stateFile(dir, where, "status"), text, 0o600)
+	return atomicfile.Put(stateFile(dir, where, "status"), text, 0o600)
 }
 
 // shortHash makes a file name of the name of a place.

@@ -1,0 +1,77 @@
+// Package atomicfile puts files where they still are, and whole, after the machine has lost its power; and reads those of folders in which
+// somebody else may put what he likes.
+package atomicfile
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Read reads a file of up to most bytes in a folder that is another user's, for who may read more than he: what is there has to be a file. Links
+// are not followed, and one that another user's file has come in by (link(2)) is none of the folder's.
+func Read(path string, most int64) ([]byte, error) {
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0) // a pipe would wait for somebody who writes
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	folder, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return nil, err
+	}
+	is, of := info.Sys().(*syscall.Stat_t), folder.Sys().(*syscall.Stat_t)
+	if !info.Mode().IsRegular() || is.Nlink != 1 && is.Uid != of.Uid {
+		return nil, fmt.Errorf("%s: no file of this folder", path)
+	}
+	text, err := io.ReadAll(io.LimitReader(f, most+1))
+	if err == nil && int64(len(text)) > most {
+		err = fmt.Errorf("%s: longer than %d bytes", path, most)
+	}
+	return text, err
+}
+
+// Put writes a file whole or not at all, in place of one that may be there. The mode is what it says, whatever the process masks.
+func Put(path string, text []byte, mode fs.FileMode) error {
+	aside, err := os.CreateTemp(filepath.Dir(path), ".new-*") // mode 0600
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(aside.Name()) }() // gone after the rename
+	_, err = aside.Write(text)
+	if err := errors.Join(err, aside.Chmod(mode), aside.Sync(), aside.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(aside.Name(), path); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(path))
+}
+
+// Folder makes a folder for its owner alone, and those above it, unless it is there.
+func Folder(path string) error {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(path))
+}
+
+// Sync writes down which files a folder has: one that is new, or has another name, is only sure to be there after it.
+func Sync(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}

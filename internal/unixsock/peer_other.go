@@ -1,0 +1,12 @@
+//go:build !linux
+
+package unixsock
+
+import (
+	"io/fs"
+	"net"
+)
+
+func peer(*net.UnixConn) (user int, err error) { return -1, nil }
+
+func owner(fs.FileInfo) int { return -1 }
