@@ -1,7 +1,7 @@
 // Package archtest keeps the shape of the tree. It reads the sources itself
 // (a test that shells out to `go list` would be answered from the test cache)
 // and reports what breaks the direction table, the rules of the packet path,
-// the habits of the house, and the promises of docs/features.md.
+// the habits of the house, and the promises of docs/requirements.md.
 //
 // It owns those rules and nothing else: it never changes a file, it knows
 // nothing about types, and what the linters already say it does not repeat.

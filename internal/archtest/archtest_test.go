@@ -52,7 +52,7 @@ func TestHabitsOfRepository(t *testing.T) {
 
 func TestFeaturesOfRepository(t *testing.T) {
 	tree, files := loadRepository(t)
-	findings, err := Features(tree, "docs/features.md", files)
+	findings, err := Features(tree, "docs/requirements.md", files)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestFeaturesListIsTheMission(t *testing.T) {
 	if err != nil {
 		t.Skip("the mission is not beside this checkout")
 	}
-	page, err := os.ReadFile(filepath.Join(root, "docs", "features.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "requirements.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
