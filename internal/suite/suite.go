@@ -1,0 +1,54 @@
+// Package suite keeps slow and timing-dependent tests out of `make test` by
+// assigning them to named suites.
+//
+// Call [Require] at the start of a test that belongs to a suite as a whole.
+// Call [Selected] to widen a matrix or to guard one assertion in a test that
+// also runs in `make test`.
+//
+// The environment variable SOTTO_SUITE selects suites, as a comma-separated
+// list of names. scripts/suite.sh sets it and runs every package whose tests
+// mention the suite's constant, so a test needs no other registration.
+package suite
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Name identifies a suite.
+type Name string
+
+// The suites of `make acceptance`. Each takes less than 15 minutes on two
+// cores. scripts/suite.sh reads the names from this file: the value of a
+// constant is its identifier in lower case.
+const (
+	Appliance Name = "appliance" // the binary: commands, configuration, restarts, backups
+	Keys      Name = "keys"      // key service, secure channel, accounts
+	Media     Name = "media"     // SFU, Go client, recording
+	Signaling Name = "signaling" // meetings, WebSocket, WHIP
+	Storage   Name = "storage"   // database engines, crashes, injected faults
+	Tools     Name = "tools"     // benchmark programs and their peers
+	TURN      Name = "turn"      // TURN server and relay
+)
+
+// The suites that need an otherwise idle machine. They run one package at a
+// time and are not part of `make acceptance`.
+const (
+	Timing Name = "timing" // `make bench`: assertions on wall-clock time, rates and CPU use
+	Soak   Name = "soak"   // `make soak`: tests named TestSoak…
+)
+
+// Selected reports whether this run includes the suite.
+func Selected(name Name) bool {
+	return slices.Contains(strings.Split(os.Getenv("SOTTO_SUITE"), ","), string(name))
+}
+
+// Require skips the test unless this run includes the suite.
+func Require(t testing.TB, name Name) {
+	t.Helper()
+	if !Selected(name) {
+		t.Skipf("runs with SOTTO_SUITE=%s", name)
+	}
+}
