@@ -21,6 +21,7 @@ apt_packages=(
   libnss3-tools       # tells a Firefox of an authority
   softhsm2            # a hardware module in software, for the KMS
   coturn              # its client speaks to our server; its server is what the bench is tried on, too
+  nginx               # reverse proxy in front of the appliance
   simple-whip-client  # publishes over WHIP, on GStreamer
 )
 

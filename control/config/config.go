@@ -100,6 +100,9 @@ type Server struct {
 	Embedders   []string `toml:"embedders" doc:"Origins such as \"https://intranet.example.org\" whose pages may show the meeting room in a frame, and join meetings by the SDK. Others may not."`
 	AdminListen string   `toml:"admin_listen" doc:"Address of the admin interface: health, metrics and the admin API, over HTTPS. It belongs on loopback or an inside network."`
 	DataDir     string   `toml:"data_dir" doc:"Folder for keys, tokens and the certificate. Empty: /var/lib/sotto for root, else $XDG_STATE_HOME/sotto or ~/.local/state/sotto."`
+
+	TrustLoopback           bool `toml:"trust_loopback" doc:"Let requests from this host create meetings and use WHIP and WHEP without a token even though url names a non-loopback host. Do not enable this behind a reverse proxy on the same host: every visitor would count as local. Has no effect if url is empty or names a loopback host; such requests are then always trusted."`
+	MaxConnectionsPerSource int  `toml:"max_connections_per_source" doc:"Maximum open TCP connections to listen and admin_listen from one IPv4 address or IPv6 /64 (twice as many from one /48). A source is also refused once it holds as many connections as the file descriptor limit leaves for all others. Loopback is exempt. Behind a proxy or load balancer on another host, set 0 (no limit)."`
 }
 
 // Media is where the appliance listens on UDP, and for how many.
@@ -187,7 +190,7 @@ type Log struct {
 func Default() Config {
 	return Config{
 		Static: Static{
-			Server: Server{Listen: ":8443", Embedders: []string{}, AdminListen: "127.0.0.1:8444"},
+			Server: Server{Listen: ":8443", Embedders: []string{}, AdminListen: "127.0.0.1:8444", MaxConnectionsPerSource: 4096},
 			Media: Media{
 				Port:            8443,
 				PublicAddresses: []string{},

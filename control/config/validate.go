@@ -34,6 +34,9 @@ func (c Config) validate() []Problem {
 			wrong("server.url", "%q: want https://host or https://host:port, and nothing behind it", u)
 		}
 	}
+	if n := c.Server.MaxConnectionsPerSource; n < 0 {
+		wrong("server.max_connections_per_source", "%d: want 0 (no limit) or more", n)
+	}
 	for _, e := range c.Server.Embedders {
 		if !isOrigin(e) {
 			wrong("server.embedders", "%q: want an origin as browsers write it, such as https://intranet.example.org; http only for localhost", e)
