@@ -20,6 +20,9 @@ import (
 type Config struct {
 	// Origins are the hosts, with their port if it is not 443, that pages of this server may come from besides the host they talk to.
 	Origins []string
+	// DistrustLoopback makes requests from this host need a token like any other. Set it if a
+	// reverse proxy may run on the same host.
+	DistrustLoopback bool
 	// PerAddress bounds the sessions that one address has at a time [64]. An IPv6 address stands for its /64.
 	PerAddress int
 	// OffersPerSecond and OfferBurst bound the offers that one address makes, the refused ones included [2, 64]. Neither bound is for
@@ -108,7 +111,7 @@ func preflight(methods string) http.HandlerFunc {
 func (h *Handler) caller(r *http.Request) (signaling.Caller, bool) {
 	bearer, ok := door.Bearer(r)
 	return signaling.Caller{
-		Loopback: bearer == "" && door.Loopback(r, h.cfg.Origins) && door.SameOrigin(r, h.cfg.Origins), Bearer: bearer,
+		Loopback: bearer == "" && !h.cfg.DistrustLoopback && door.Loopback(r, h.cfg.Origins) && door.SameOrigin(r, h.cfg.Origins), Bearer: bearer,
 	}, ok
 }
 

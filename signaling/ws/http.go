@@ -28,7 +28,8 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
-	m, err := h.svc.OpenMeeting(r.Context(), signaling.Caller{Loopback: door.Loopback(r, h.cfg.Origins), Bearer: bearer, Remote: r.RemoteAddr}, body)
+	local := !h.cfg.DistrustLoopback && door.Loopback(r, h.cfg.Origins)
+	m, err := h.svc.OpenMeeting(r.Context(), signaling.Caller{Loopback: local, Bearer: bearer, Remote: r.RemoteAddr}, body)
 	if err != nil {
 		refuse(w, door.Status(err), err)
 		return

@@ -29,6 +29,9 @@ type Config struct {
 	// Embedders are origins, as browsers write them, whose pages may connect with a token that they have got elsewhere. HTTP calls
 	// they may not make.
 	Embedders []string
+	// DistrustLoopback makes requests from this host need a token like any other. Set it if a
+	// reverse proxy may run on the same host.
+	DistrustLoopback bool
 	// WriteTimeout bounds one write to a socket [10 s].
 	WriteTimeout time.Duration
 }
