@@ -59,7 +59,7 @@ test('the first person signs up with the claim code', { timeout: 300_000 }, asyn
   await alice.do(() => document.querySelector('a[href^="/sign-up"]').click())
   await fill(alice, { name: 'Alice Moreau', email: 'alice@localhost', password })
   await fill(alice, { code: 'aaaaa-aaaaa-aaaaa-aaaaa' })
-  assert.match(await problem(alice), /code is not valid/)
+  assert.match(await problem(alice), /code is invalid/)
   await fill(alice, { code: claim })
   await signedIn(alice, 'Alice Moreau')
   assert.equal((await alice.state()).screen, 'start')
@@ -115,7 +115,7 @@ test('a name and a password are changed', { timeout: 300_000 }, async () => {
   await signedIn(bob, 'Bob Berg')
   const another = 'eight loud geese at noon'
   await fill(bob, { password: 'a guess of somebody', 'new-password': another })
-  assert.match(await problem(bob), /not your current password/)
+  assert.match(await problem(bob), /current password is incorrect/)
   await fill(bob, { password, 'new-password': another })
   await until('it is said', () => bob.do(() => document.querySelector('.notices').textContent.includes('Password changed')))
 })

@@ -146,7 +146,7 @@ test('who watches before it begins is told so', { timeout: 60_000 }, async () =>
   watchers.push(ben, dora)
   for (const p of watchers) {
     await phase(p, 'open')
-    assert.match(await p.do(look.words), /has not begun/)
+    assert.match(await p.do(look.words), /has not started/)
   }
 })
 
@@ -182,7 +182,7 @@ test('what one deletes is gone, and the other is shown again', { timeout: 90_000
   assert.deepEqual(await cleo.do(whip.end), [200, 404])
   for (const p of watchers) await watches(p, ann, [cleo])
   assert.deepEqual(await ann.do(whip.end), [200, 404])
-  for (const p of watchers) await until(`${p.name} reads that nothing is shown`, async () => /Nothing is shown/.test(await p.do(look.words)))
+  for (const p of watchers) await until(`${p.name} reads that nothing is shown`, async () => /is paused/.test(await p.do(look.words)))
 })
 
 test('a wrong token is refused', { timeout: 60_000 }, async () => {
@@ -197,7 +197,7 @@ test('a wrong token is refused', { timeout: 60_000 }, async () => {
   }
   const eve = await cr.person('Eve', watchLink('wrong'), {})
   await phase(eve, 'failed')
-  assert.match(await eve.do(look.words), /cannot be shown[\s\S]*whole link/)
+  assert.match(await eve.do(look.words), /Cannot play[\s\S]*link is complete/)
   await eve.close()
 })
 
@@ -271,7 +271,7 @@ test('a lost path is found again, and the page says what it does', { timeout: 90
   rule('-I')
   try {
     await phase(ben, 'restarting')
-    assert.match(await ben.do(look.words), /Looking for another way/)
+    assert.match(await ben.do(look.words), /Connection lost/)
     await ben.page.screenshot({ path: join(pictures, 'watch-restarting.png') })
   } finally {
     rule('-D')
@@ -284,7 +284,7 @@ test('a lost path is found again, and the page says what it does', { timeout: 90
 
 test('the server is away for a while, and the page finds it again', { timeout: 120_000 }, async () => {
   await server.kill()
-  for (const p of watchers) await until(`${p.name} reads that the server is away`, async () => /cannot be reached/.test(await p.do(look.words)))
+  for (const p of watchers) await until(`${p.name} reads that the server is away`, async () => /Cannot reach/.test(await p.do(look.words)))
   await server.start()
   for (const p of watchers) await phase(p, 'open')
   const got = await ann.do(whip.publish, { path: `/whip/${meeting.room}?name=Again`, token: meeting.hostToken })
@@ -299,7 +299,7 @@ test('a host sees that it is watched, and ends it', { timeout: 90_000 }, async (
   await until('Hal is in', async () => (await hal.state()).media === 'connected')
   const marked = () => hal.do(() => document.querySelector('.recording-mark.broadcast')?.checkVisibility() ?? false)
   await until('Hal sees the mark', marked)
-  assert.match(await hal.do(() => document.querySelector('.recording[role=status]').innerText), /being watched/)
+  assert.match(await hal.do(() => document.querySelector('.recording[role=status]').innerText), /being broadcast/)
   assert.deepEqual(await hal.do(() => [...document.querySelectorAll('.tile')].map((t) => t.innerText.trim())).then((l) => l.filter((x) => /Broadcast/.test(x))), [])
   await hal.do(() => window.sotto.panel('people'))
   await hal.page.context().grantPermissions(['camera', 'microphone', 'clipboard-read', 'clipboard-write'])
@@ -341,7 +341,7 @@ test('where the browser keeps the sound off, one touch turns it on', { timeout: 
     }
     const playing = (p) => p.do(() => [...document.querySelectorAll('audio')].filter((a) => !a.paused && !a.muted).length)
     const mia = await visit('Mia')
-    assert.equal(await mia.do((b) => document.querySelector(b).innerText.trim(), button), '音声を出す')
+    assert.equal(await mia.do((b) => document.querySelector(b).innerText.trim(), button), '音声をオンにする')
     await until('the picture moves meanwhile', async () => (await mia.do(look.picture)).shown)
     await mia.page.mouse.click(640, 300) // anywhere
     await mia.page.waitForSelector(button, { state: 'hidden' })
