@@ -74,7 +74,7 @@ test('the room stands in the page of another site (BT10)', { timeout: 180_000 },
   assert.equal(await frame.evaluate(() => document.querySelector('.head').checkVisibility()), false)
   await frame.evaluate(() => document.querySelector('[data-action=join]').click())
   await until('Cleo sees both', () => frame.evaluate(() => document.querySelectorAll('.tile.live[data-kind=person]').length === 3))
-  await until('the page around knows', () => cleo.do(() => /^In it: .*Cleo/.test(document.querySelector('#says').textContent)))
+  await until('the page around knows', () => cleo.do(() => /^Participants: .*Cleo/.test(document.querySelector('#says').textContent)))
   await until('Ann sees Cleo', async () => (await tiles(ann)).Cleo)
   await cleo.page.screenshot({ path: join(pictures, 'embedded.png') })
   await cleo.do(() => document.querySelector('sotto-room').camera(false))

@@ -3,9 +3,11 @@
 
 import type { CodeReply, CodeRequest, FindReply, FindRequest, HTTPError, Meeting, MeetingRequest, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
 
-/** A failure with a stable code that the message table knows. */
+/** An error with a stable code, such as `room_full` or `network`. */
 export class Failure extends Error {
+  /** The stable error code. Match on this, not on the message. */
   readonly code: string;
+  /** How long to wait before retrying, in milliseconds; 0 if the server did not say. */
   readonly retryAfterMs: number;
 
   constructor(code: string, message = '', retryAfterMs = 0) {
@@ -15,7 +17,10 @@ export class Failure extends Error {
     this.retryAfterMs = retryAfterMs;
   }
 
-  /** What errorText explains: the code, and for `misdirected` the address that the server names in its message. */
+  /**
+   * The error code, followed for `misdirected` by the address that the server's message names. The
+   * web client selects its error text by this value.
+   */
   get problem(): string {
     const address = this.code === 'misdirected' && /https:\/\/\S+/.exec(this.message)?.[0];
     return address ? `${this.code} ${address}` : this.code;

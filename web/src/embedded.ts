@@ -54,7 +54,7 @@ export class Surroundings {
       this.say({ type: 'token', id });
     });
     this.waiting.delete(id);
-    if (token === '') throw new Failure('unauthorized', 'the page around could not get a token');
+    if (token === '') throw new Failure('unauthorized', 'the embedding page failed to supply a join token');
     return token;
   }
 

@@ -1,34 +1,34 @@
-// What a page that shows the room in a frame, and the room in that frame, say to
-// each other over a MessagePort. Types only: both ends are built from them.
+// The messages that an embedding page and the meeting iframe exchange over a MessagePort. Both ends
+// are built from these types.
 
 import type { Over, Screen } from './state';
 import type { Participant, Role } from './wire';
 
-/** The first message, with the port, from the page around. */
+/** The embedding page's first message, which carries the port. */
 export const greeting = 'sotto room 1';
 
-/** What the page around sees of the room. */
+/** The state of an embedded meeting, as the embedding page sees it. */
 export interface Glimpse {
-  /** Where the person is: before the meeting (`preview`), in it, or behind it (`over`). */
+  /** The current screen: `preview` before joining, then `meeting`, then `over`. */
   readonly screen: Screen;
-  /** How it ended; of use when `screen` is `over`. */
+  /** Why the meeting ended. Meaningful only when `screen` is `over`. */
   readonly over: Over;
-  /** Code of an error that keeps one out; '' if there is none. */
+  /** Code of the error that prevents joining; '' if there is none. */
   readonly problem: string;
-  /** Own participant id, '' before the meeting. */
+  /** ID of the local participant; '' before joining. */
   readonly me: string;
   readonly role: Role;
-  /** Everybody in the meeting, oneself included. */
+  /** All participants, including the local one. */
   readonly people: readonly Participant[];
   readonly microphone: boolean;
   readonly camera: boolean;
 }
 
-/** From the room to the page around. */
+/** A message from the iframe to the embedding page. */
 export type FromRoom = { type: 'token'; id: number } | { type: 'state'; state: Glimpse };
 
-/** From the page around to the room. */
+/** A message from the embedding page to the iframe. */
 export type ToRoom =
-  | { type: 'token'; id: number; token: string | null } // null: enter by the link; '': there should be one, and is not
+  | { type: 'token'; id: number; token: string | null } // null: join as a guest; '': the token request failed
   | { type: 'leave' }
   | { type: 'microphone' | 'camera'; on: boolean };

@@ -6,7 +6,11 @@ import { preference } from './settings';
 import { trace } from './trace';
 import type { Source } from './wire';
 
-/** Why a device could not be opened, as the message table names it. */
+/**
+ * Why a device could not be opened: the user denied access (`denied`), the operating system did
+ * (`system`), there is no such device (`missing`), it is in use (`busy`), the page is not a secure
+ * context (`insecure`), or background blur failed (`blur`).
+ */
 export type MediaProblem = 'denied' | 'system' | 'missing' | 'busy' | 'insecure' | 'blur';
 
 export class MediaFailure extends Error {
@@ -19,7 +23,9 @@ export class MediaFailure extends Error {
   }
 }
 
+/** A microphone, camera or speaker. */
 export interface Device { id: string; label: string }
+/** The available devices, by kind. */
 export interface Devices { microphone: Device[]; camera: Device[]; speaker: Device[] }
 
 /** What is open: the track that is shown and sent, and the device that it comes from. */

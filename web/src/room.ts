@@ -422,7 +422,7 @@ export class Room {
   }
 
   private lost(why: Lost): void {
-    trace('seat lost', why);
+    trace('session lost', why);
     switch (why) {
       case 'expired':
         void this.rejoin(0);

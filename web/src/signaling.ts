@@ -22,8 +22,9 @@ export interface SignalingHandler {
 }
 
 type Timer = ReturnType<typeof setTimeout>;
+/** The name of a signaling request. */
 export type RequestType = ClientRequest['type'];
-/** What a request says beside its type. */
+/** The fields of a signaling request, without its type. */
 export type Fields<T extends RequestType> = Omit<Extract<ClientRequest, { type: T }>, 'type'>;
 
 interface Pending {

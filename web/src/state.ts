@@ -7,23 +7,33 @@ import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from './route';
 import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Role, ServerEvent, Slot, Source, Track } from './wire';
 
+/** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
 export type Panel = '' | 'people' | 'chat';
 export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule';
-/** How signaling fares. */
+/** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
-/** How media fares, as the browser and the server see it together. */
+/** State of the media connection, combining what the browser and the server report. */
 export type Media = 'connecting' | 'connected' | 'interrupted' | 'blocked';
-/** Waiting before the meeting: hosted says that a host is there who could open. */
+/**
+ * Waiting-room state: '' if not waiting, `hosted` if a host is present to admit the participant,
+ * otherwise `waiting`.
+ */
 export type Lobby = '' | 'waiting' | 'hosted';
+/**
+ * Why the meeting ended for the local participant. `replaced` means that the session was resumed in
+ * another window.
+ */
 export type Over = 'left' | 'removed' | 'ended' | 'replaced' | 'failed';
 
+/** State of a local media source. */
 export interface Own {
-  on: boolean; // what the person wants: unmuted, camera on, sharing
-  busy: boolean; // a device is being opened
-  problem: MediaProblem | ''; // why it is not on though wanted
-  track: string; // its id in the meeting, '' before publishing
+  on: boolean; // requested state: unmuted, camera on, or sharing
+  busy: boolean; // the device is being opened
+  problem: MediaProblem | ''; // why the source could not be turned on
+  track: string; // track ID in the meeting; '' before publishing
 }
+/** A local media source. */
 export type OwnSource = 'microphone' | 'camera' | 'screen';
 
 export type { ChatLine } from './wire';

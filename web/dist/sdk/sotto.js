@@ -1894,7 +1894,7 @@ var Oe = {
 		}), e === "open" && this.hooks.back();
 	}
 	lost(e) {
-		switch (O("seat lost", e), e) {
+		switch (O("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;

@@ -1,4 +1,4 @@
-// The whole meeting room as an element of this page.
+// Embeds the complete meeting interface as a custom element.
 
 const { server, room } = await (await fetch('/meeting')).json()
 /** @type {typeof import('@sotto-edge/sdk')} */
@@ -12,6 +12,6 @@ element.token = async () => (await fetch(`/token?name=${encodeURIComponent(name)
 element.addEventListener('change', () => {
   const people = element.state?.screen === 'meeting' ? element.state.people : []
   const says = document.querySelector('#says')
-  if (says) says.textContent = people.length > 0 ? `In it: ${people.map((p) => p.name).join(', ')}.` : 'Nobody is there yet.'
+  if (says) says.textContent = people.length > 0 ? `Participants: ${people.map((p) => p.name).join(', ')}.` : 'No participants yet.'
 })
 document.body.append(element)

@@ -1,8 +1,10 @@
-// The back end of the example: serves its two pages, and gives whoever asks a join token. A real one knows who asks, and gives it to them alone.
+// The example's back end. It serves the two pages and issues a join token to any caller; a real
+// back end authenticates the caller first.
 //
 //     SOTTO_OWNER_TOKEN=… NODE_EXTRA_CA_CERTS=DATA/tls/cert.pem node server.mjs
 //
-// with the owner token that `sotto serve` prints, and http://localhost:5180 among `server.embedders` of its configuration.
+// Use the owner token that `sotto serve` prints, and add http://localhost:5180 to
+// `server.embedders` in the server's configuration.
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 
@@ -25,7 +27,7 @@ createServer(async (request, response) => {
   const say = (status, type, text) => response.writeHead(status, { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' }).end(text)
   try {
     if (pathname === '/meeting') return say(200, 'application/json', JSON.stringify({ server: sotto, room }))
-    // The name is in the token: nobody can take another one.
+    // The token contains the name, so the client cannot choose a different one.
     if (pathname === '/token') return say(200, 'text/plain', (await ask(`/api/v1/meetings/${room}/token`, { name: searchParams.get('name') ?? 'Guest', hostToken, role: 'participant' })).token)
     const [file, type] = pages[pathname] ?? []
     if (file) say(200, type, readFileSync(new URL(file, import.meta.url)))

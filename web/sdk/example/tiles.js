@@ -1,4 +1,4 @@
-// A meeting drawn by the page itself: one tile for each person, four buttons.
+// A custom meeting interface: one tile per participant and four buttons.
 
 const { server } = await (await fetch('/meeting')).json()
 /** @type {typeof import('@sotto-edge/sdk')} */

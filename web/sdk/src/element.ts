@@ -1,52 +1,53 @@
-// <sotto-room>: the meeting room of a server in a frame, with an element's manners.
+// <sotto-room>: a custom element that shows a server's meeting interface in an iframe.
 
 import { greeting } from '../../src/frame';
 import type { FromRoom, Glimpse, ToRoom } from '../../src/frame';
 
-// Loaded from a server, that one is meant; built into a page, the page has to say.
+// The default server is the one that served this script. A bundled script has no default.
 const own = new URL(import.meta.url);
 const home = /^\/sdk\/v\d+\//.test(own.pathname) ? own.origin : '';
 
-/** What the room may do in its frame, as far as the page itself may. */
+/** Permissions delegated to the iframe, as far as the embedding page has them. */
 const allowed = 'camera; microphone; display-capture; speaker-selection; autoplay; fullscreen; picture-in-picture; clipboard-write; screen-wake-lock';
 
 /**
- * The whole meeting room as an element:
+ * The complete meeting interface as a custom element:
  *
  * ```html
  * <sotto-room server="https://meet.example.org" room="k3j5a-qq2mz-…" name="Ann"></sotto-room>
  * ```
  *
- * | attribute | |
+ * | attribute | meaning |
  * |---|---|
- * | `server` | address of the server; may be left out where this script comes from there |
- * | `room` | the room's id |
- * | `name` | what the person is called; he can change it |
- * | `join` | without the page before the meeting |
- * | `microphone`, `camera` | `off`: off at the beginning |
- * | `language`, `theme` | `en` or `ja`; `light` or `dark`. Left out: as the browser has it |
+ * | `server` | URL of the server; optional if this script was loaded from it |
+ * | `room` | ID of the room |
+ * | `name` | initial display name; the user can change it |
+ * | `join` | join at once, without the preview screen |
+ * | `microphone`, `camera` | `off` to start with the device off |
+ * | `language`, `theme` | `en` or `ja`; `light` or `dark`. Default: the browser's setting |
  *
- * Fires `change` when `state` has changed, `joined` when one is in the meeting, and `over` when it has ended.
+ * Fires `change` when `state` changes, `joined` on joining, and `over` when the meeting is over.
  */
 export class SottoRoom extends HTMLElement {
   static readonly observedAttributes = ['server', 'room'];
 
   /**
-   * Gives a join token each time that a seat is taken, so that your back end says who somebody is. Null: one comes in by the link, as a guest.
+   * Supplies a join token for every join, so that your back end determines the participant's
+   * identity. If null, the participant joins as a guest, as with the meeting link.
    */
   token: (() => string | Promise<string>) | null = (this as { token?: SottoRoom['token'] }).token ?? null; // set before this class was there
 
   private glimpse: Glimpse | null = null;
   private port: MessagePort | null = null;
 
-  /** What is to be seen of the room; null before it has loaded. */
+  /** Current state of the embedded meeting; null until it has loaded. */
   get state(): Glimpse | null { return this.glimpse; }
 
   /** Leaves the meeting. */
   leave(): void { this.say({ type: 'leave' }); }
-  /** Turns the person's microphone on or off. */
+  /** Turns the local microphone on or off. */
   microphone(on: boolean): void { this.say({ type: 'microphone', on }); }
-  /** Turns the person's camera on or off. */
+  /** Turns the local camera on or off. */
   camera(on: boolean): void { this.say({ type: 'camera', on }); }
 
   connectedCallback(): void { this.open(); }
@@ -80,7 +81,7 @@ export class SottoRoom extends HTMLElement {
       const { port1, port2 } = new MessageChannel();
       this.port = port1;
       port1.onmessage = ({ data }: MessageEvent<FromRoom>) => void this.heard(data, port1);
-      // Only that server is spoken to: whatever else may have loaded gets no port.
+      // The target origin ensures that only the Sotto server's page receives the port.
       frame.contentWindow?.postMessage(greeting, address.origin, [port2]);
     });
     const root = this.shadowRoot ?? this.attachShadow({ mode: 'open' });

@@ -1,9 +1,9 @@
 /**
- * Sotto meetings in a page of your own.
+ * Embeds Sotto meetings in your own page.
  *
- * {@link join} gives you a meeting to draw yourself: people, pictures, devices,
- * everything that the protocol has. {@link SottoRoom}, `<sotto-room>`, is the
- * whole meeting room as an element.
+ * {@link join} returns a {@link Meeting} for a custom interface: participants, video, devices and
+ * the whole signaling protocol. {@link SottoRoom} (`<sotto-room>`) is the complete meeting
+ * interface as a custom element.
  *
  * @packageDocumentation
  */

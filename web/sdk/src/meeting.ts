@@ -1,4 +1,4 @@
-// A meeting without a page: the parts of the meeting room, wired for programs.
+// The headless meeting client: the web client's state, signaling and media, without its interface.
 
 import { failureOf } from '../../src/api';
 import { AudioSinks } from '../../src/audio';
@@ -19,52 +19,69 @@ import { TileSizes } from '../../src/ui/sizes';
 import { keepAwake } from '../../src/wake';
 import type { ChatLine, Participant, ReplyTo, Role, ServerEvent } from '../../src/wire';
 
-/** How to come into a meeting. */
+/** Options for joining a meeting. */
 export interface JoinOptions {
-  /** Address of the Sotto server, as in `https://meet.example.org`. Its configuration names the origin of your page in `server.embedders`. */
+  /**
+   * URL of the Sotto server, such as `https://meet.example.org`. The server's `server.embedders`
+   * setting must list the origin of your page.
+   */
   server: string;
   /**
-   * A join token, which says into which room, as whom and in what role. Your back end gets it from the server. It is good for five minutes: a
-   * function is asked for a new one each time that a seat has to be taken, also when the first one was lost to a long outage.
+   * A join token, which specifies the room, the participant's identity and the role. Your back end
+   * requests it from the server, and it is valid for five minutes. Pass a function to supply a
+   * fresh token for every join, including the automatic rejoin after a long outage.
    */
   token: string | (() => string | Promise<string>);
-  /** Shown to the others, unless the token has a name. */
+  /** Display name, used unless the token contains one. */
   name: string;
-  /** Whether the microphone is on from the beginning. Default: false. */
+  /** Whether to join with the microphone on. Default: false. */
   microphone?: boolean;
-  /** Whether the camera is on from the beginning. Default: false. */
+  /** Whether to join with the camera on. Default: false. */
   camera?: boolean;
-  /** Preferred codec of own pictures: `vp8`, `vp9`, `h264` or `av1`. Default: the server's choice. */
+  /**
+   * Preferred codec for published video: `vp8`, `vp9`, `h264` or `av1`. Default: the server's
+   * choice.
+   */
   codec?: string;
 }
 
-/** How the connection fares: that of the protocol, and that of sound and pictures. */
+/** State of the signaling connection and of the media connection. */
 export interface Connection { readonly signaling: Link; readonly media: Media }
 
-/** Which picture of somebody. */
+/** Selects one of a participant's video sources. */
 export type Picture = 'camera' | 'screen';
 
 /**
- * What a meeting tells, by name. Besides these, every event of the signaling protocol is told under its own name, after the meeting's properties have
- * changed: `joined`, `left`, `updated`, `chat`, `speaker`, `reaction`, `role`, …
+ * The events of a {@link Meeting}, by name. Every signaling event (`joined`, `left`, `updated`,
+ * `chat`, `speaker`, `reaction`, `role`, …) is also emitted under its own name, after the meeting's
+ * properties have been updated.
  */
 export type Events = {
-  /** Some property of the meeting has another value: the moment to draw. Many changes at once are one. */
+  /** A property of the meeting changed; render again. Simultaneous changes emit one event. */
   change: Meeting;
-  /** One waits for a host to be let in, or no more. */
+  /** The local participant entered or left the waiting room, or its state changed. */
   lobby: Lobby;
+  /** The state of the signaling or media connection changed. */
   connection: Connection;
-  /** A device could not be opened, or the person did not allow it. */
+  /** A device could not be opened, or the user denied access to it. */
   problem: { source: OwnSource; problem: MediaProblem };
-  /** Whether the browser keeps the sound off until the person touches the page: then ask for a click, and call `soundOn` in it. */
+  /**
+   * Whether the browser's autoplay policy blocks audio. If true, ask the user to click and call
+   * `soundOn` from the click handler.
+   */
   soundBlocked: boolean;
-  /** The meeting is over for oneself. `code` says why if `over` is `failed`. */
+  /**
+   * The meeting ended for the local participant. If `over` is `failed`, `code` is the error code.
+   */
   over: { over: Over; code: string };
 } & { [K in Exclude<ServerEvent['type'], 'lobby'>]: Extract<ServerEvent, { type: K }> };
 
 type Listener = (detail: never) => void;
 
-/** Joins a meeting. Resolves when one is in it; with a lobby, that is when a host has opened. */
+/**
+ * Joins a meeting. Resolves once joined; with a waiting room, that is when a host admits the
+ * participant.
+ */
 export async function join(options: JoinOptions): Promise<Meeting> {
   const meeting = new Meeting(options);
   await meeting.join();
@@ -72,8 +89,8 @@ export async function join(options: JoinOptions): Promise<Meeting> {
 }
 
 /**
- * One person's stay in a meeting. It keeps the connection by itself: a lost socket is resumed, a lost path is replaced, and where the seat is gone a new
- * one is taken.
+ * The local participant's connection to a meeting. It recovers automatically: it resumes a dropped
+ * WebSocket, restarts ICE on a failed path, and rejoins if the session has expired.
  */
 export class Meeting {
   private readonly store: Store<State, Action>;
@@ -90,7 +107,7 @@ export class Meeting {
   private readonly wished: Pick<JoinOptions, 'microphone' | 'camera'>;
   private pass = '';
 
-  /** Connects to nothing yet: add your listeners, then call `join`. */
+  /** Creates a meeting without connecting. Add listeners, then call `join`. */
   constructor({ server, token, name, microphone = false, camera = false, codec = '' }: JoinOptions) {
     this.wished = { microphone, camera };
     const { get, subscribe, dispatch } = createStore<State, Action>(initialState(name, 'en'), reduce);
@@ -117,7 +134,10 @@ export class Meeting {
     });
   }
 
-  /** Takes a seat. Fails with a {@link Failure} if the server, a host or the network refuses. May be called again after the meeting. */
+  /**
+   * Joins the meeting. Rejects with a {@link Failure} if the server or a host refuses or the
+   * network fails. May be called again after the meeting is over.
+   */
   join(): Promise<void> {
     return (this.joining ??= this.enter());
   }
@@ -129,7 +149,7 @@ export class Meeting {
     addEventListener('online', () => this.stay.networkChanged(), { signal });
     addEventListener('pagehide', () => this.leave(), { signal });
     document.body.append(this.speakers);
-    // Nobody waits outside for a question that the browser asks.
+    // Joining does not wait for the browser's permission prompt.
     for (const source of ['microphone', 'camera'] as const) if (this.wished[source]) void this.set(source, true);
     try {
       await this.stay.enter();
@@ -139,46 +159,57 @@ export class Meeting {
     }
   }
 
-  /** Leaves, and gives the devices back. */
+  /** Leaves the meeting and releases the devices. */
   leave(): void {
     if (!this.sizes) return;
     this.stay.leave();
     this.store.dispatch({ type: 'over', over: 'left' });
   }
 
-  /** Calls a function whenever something happens. Returns a function that ends that. */
+  /** Adds an event listener. Returns a function that removes it. */
   on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void {
     const all = this.listeners.get(event) ?? new Set();
     this.listeners.set(event, all.add(listener));
     return () => all.delete(listener);
   }
 
-  /** Own participant id, '' before the meeting. */
+  /** ID of the local participant; '' before joining. */
   get me(): string { return this.store.get().me; }
-  /** The room's id. */
+  /** ID of the room. */
   get room(): string { return this.store.get().room; }
+  /** Role of the local participant. */
   get role(): Role { return this.store.get().role; }
-  /** Everybody in the meeting, oneself included, in the order of joining. */
+  /** All participants, including the local one, in the order they joined. */
   get people(): readonly Participant[] { return seats(this.store.get()); }
-  /** Participant id of who speaks, '' for nobody. */
+  /** Participant ID of the active speaker; '' if there is none. */
   get speaker(): string { return this.store.get().speaker; }
-  /** The chat, with what was written before one came. */
+  /** The chat messages, including those sent before the local participant joined. */
   get chat(): readonly ChatLine[] { return this.store.get().chat; }
+  /** Current state of the signaling and media connections. */
   get connection(): Connection { return connectionOf(this.store.get()); }
-  /** Own devices and the shared screen: whether they are on, and if not, why. */
+  /** State of the local microphone, camera and screen share. */
   get own(): Readonly<Record<OwnSource, Own>> { return this.store.get().own; }
 
-  /** Turns the microphone, the camera or the share of a screen on or off. Resolves when the others know. A screen needs a click of the person. */
+  /**
+   * Turns the microphone, camera or screen share on or off. Resolves once the change has been
+   * signaled. Starting a screen share requires a user gesture.
+   */
   set(source: OwnSource, on: boolean): Promise<void> {
     return this.publishing.set(source, on);
   }
 
-  /** The microphones, cameras and speakers of this machine. They have no names until the person has allowed one. */
+  /**
+   * Lists the microphones, cameras and speakers. Labels are empty until the user has granted access
+   * to a device.
+   */
   devices(): Promise<Devices> {
     return listDevices();
   }
 
-  /** Uses another device from now on. The browser remembers it for this site (`localStorage`, `sotto.microphone` and so on). */
+  /**
+   * Switches to another device. The choice is stored for this site in `localStorage`
+   * (`sotto.microphone` and so on).
+   */
   async use(kind: keyof Devices, { id }: Pick<Device, 'id'>): Promise<void> {
     remember(kind, id);
     if (kind === 'speaker') this.sinks.route();
@@ -186,9 +217,11 @@ export class Meeting {
   }
 
   /**
-   * Shows somebody's picture in a video element, and tells the server how large it is there, so that no more is sent than can be seen, and nothing while
-   * the element is out of sight. The element is invisible (`visibility`) while there is no picture: put what stands for the person behind it. A picture is
-   * in one place at a time. Returns a function that ends it.
+   * Attaches a participant's video to a video element. The element's size is reported to the
+   * server, which sends no more resolution than is displayed and no video while the element is out
+   * of view. The element is hidden (`visibility`) while there is no video, so put a placeholder
+   * behind it. Each video can be attached to one element at a time. Returns a function that
+   * detaches it.
    */
   show(video: HTMLVideoElement, participant: string, picture: Picture = 'camera'): () => void {
     const key = keyOf(participant, picture);
@@ -207,32 +240,33 @@ export class Meeting {
   }
 
   /**
-   * The media track in which somebody's picture arrives now, for canvases and the like; null if none does. The same track shows somebody else when the
-   * server needs its place: ask again at each `change`.
+   * Returns the track that currently carries a participant's video, or null if there is none; use
+   * it to draw on a canvas, for example. The server reuses tracks for other participants, so call
+   * this again on every `change` event.
    */
   track(participant: string, picture: Picture = 'camera'): MediaStreamTrack | null {
     return this.find(tiles(this.store.get()), keyOf(participant, picture))?.track ?? null;
   }
 
-  /** To be called in a click: plays what the browser held back. */
+  /** Starts audio that the autoplay policy blocked. Call it from a click handler. */
   soundOn(): void {
     this.sinks.resume();
   }
 
-  /** Writes into the chat. */
+  /** Sends a chat message. */
   async say(text: string): Promise<void> {
     await this.ask('chat', { text });
   }
 
   /**
-   * Asks the server for anything that the signaling protocol has: `meeting.ask('hand', { raised: true })`. Tracks, offers and views are cared for already.
-   * Fails with a {@link Failure}.
+   * Sends any request of the signaling protocol, such as `meeting.ask('hand', { raised: true })`.
+   * The SDK manages tracks, offers and views itself. Rejects with a {@link Failure}.
    */
   ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
     return this.stay.ask(type, fields);
   }
 
-  // Every change goes through here, so this is where it is told.
+  // Every state change passes through here, so events are emitted here.
   private act(action: Action, dispatch: (action: Action) => void): void {
     const before = this.store.get();
     dispatch(action);
@@ -255,7 +289,8 @@ export class Meeting {
     this.emit('over', { over, code: problem });
   }
 
-  // Each listener in a turn of its own: what one of them throws keeps neither the others nor the meeting from going on.
+  // Each listener runs in its own microtask, so an exception in one affects neither the other
+  // listeners nor the meeting.
   private emit<K extends keyof Events>(event: K, detail: Events[K]): void {
     for (const listener of this.listeners.get(event) ?? []) queueMicrotask(() => listener(detail as never));
   }

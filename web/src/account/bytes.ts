@@ -62,7 +62,7 @@ export function hex(bytes: Uint8Array): string {
   return [...bytes].map((b) => b.toString(16).padStart(2, '0')).join('');
 }
 
-export const malformed = () => new Failure('sealed', 'not of the protocol');
+export const malformed = () => new Failure('sealed', 'malformed message');
 
 /** Reads from the front; what is not there is a Failure. */
 export class Reader {

@@ -46,8 +46,8 @@ export async function verifyIdentity(trust: Trust, frame: Bytes, now: number): P
   const signature = r.bytes16();
   r.end();
   const leaf = await certified(chain, trust.roots, now);
-  if (!leaf?.names.includes(trust.domain)) throw new Failure('untrusted', 'not certified');
-  if (!await signedBy(leaf, concat(label(trust.service, 'identity'), zero, statement), signature)) throw new Failure('untrusted', 'not signed');
+  if (!leaf?.names.includes(trust.domain)) throw new Failure('untrusted', 'certificate not trusted for the domain');
+  if (!await signedBy(leaf, concat(label(trust.service, 'identity'), zero, statement), signature)) throw new Failure('untrusted', 'invalid identity signature');
   const s = new Reader(statement);
   if (s.integer(1) !== version) throw malformed();
   const domain = String.fromCharCode(...s.take(s.integer(1) + 1));
@@ -59,7 +59,7 @@ export async function verifyIdentity(trust: Trust, frame: Bytes, now: number): P
     keys.set(suite, s.bytes16());
   }
   s.end();
-  if (domain !== trust.domain) throw new Failure('untrusted', 'another domain');
+  if (domain !== trust.domain) throw new Failure('untrusted', 'identity is for a different domain');
   if (now < from * 1000 || now >= until * 1000 || until - from > maxValidity) throw new Failure('stale', 'identity out of date');
   return { service: trust.service, domain, hash: await sha256(statement), until: until * 1000, keys };
 }
@@ -68,7 +68,7 @@ export async function verifyIdentity(trust: Trust, frame: Bytes, now: number): P
 export async function bestSuite(peer: Peer): Promise<{ suite: number; kem: Kem }> {
   if (peer.keys.has(1) && await hasHybrid()) return { suite: 1, kem: hybrid };
   if (peer.keys.has(2)) return { suite: 2, kem: p256 };
-  throw new Failure('untrusted', 'no suite in common');
+  throw new Failure('untrusted', 'no common cipher suite');
 }
 
 /** A handshake that has begun: send the frame, finish with the answer. */
@@ -95,7 +95,7 @@ export async function finish(service: Service, kem: Kem, ephemeral: Recipient, s
   const info = concat(label(service, 'accept'), zero, await sha256(opening), id);
   const context = await schedule(kem, await ephemeral.decapsulate(enc), exportOnly, info);
   const keys = await derive(service, staticSecret, await context.export(`sotto ${service} 1 ephemeral`, 32), opening, answer.slice(0, -32));
-  if (!equal(confirm, keys.confirm)) throw new Failure('untrusted', 'the answer is not of the service');
+  if (!equal(confirm, keys.confirm)) throw new Failure('untrusted', 'key confirmation failed');
   return new Session(service, id, keys.binding, keys.toService, keys.toClient);
 }
 

@@ -78,7 +78,7 @@ class Frames {
   async expect(what: number): Promise<Bytes> {
     const frame = await this.receive();
     if (frame[0] === kind.reset) throw new Reset(frame[frame.length - 1] ?? 0);
-    if (frame[0] !== what) throw new Failure('sealed', 'another frame');
+    if (frame[0] !== what) throw new Failure('sealed', 'unexpected frame type');
     return frame;
   }
 
@@ -228,7 +228,7 @@ export class Asking {
 async function within<T>(end: number, work: Promise<T>): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Failure('network', 'no answer')), Math.max(0, end - Date.now()));
+    timer = setTimeout(() => reject(new Failure('network', 'request timed out')), Math.max(0, end - Date.now()));
   });
   try {
     return await Promise.race([work, late]);
