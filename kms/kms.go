@@ -139,12 +139,12 @@ type Server struct {
 
 // Counts is what happened since the start, and how many connections there are.
 type Counts struct {
-	Connections int
-	Handshakes  int64
-	Opened      int64 // sessions
-	Refused     int64 // sessions
-	Requests    int64
-	Resets      int64
+	Connections int   `metric:"connections" help:"Open client connections to the KMS."`
+	Handshakes  int64 `metric:"handshakes_total" help:"Secure-channel handshakes answered by the KMS."`
+	Opened      int64 `metric:"opened_total" help:"KMS sessions opened."`
+	Refused     int64 `metric:"refused_total" help:"KMS sessions refused."`
+	Requests    int64 `metric:"requests_total" help:"Requests received in KMS sessions."`
+	Resets      int64 `metric:"resets_total" help:"Reset frames sent to clients, which must then start a new session."`
 }
 
 // New returns a server that is known by the identities, the newest first: the others are those that clients may still know.

@@ -8,10 +8,10 @@ import (
 
 // Placement counts how shards were chosen for endpoints.
 type Placement struct {
-	First    uint64 // of their conference: the shard with the fewest sessions
-	Together uint64 // where most of their conference is
-	Spread   uint64 // where there are the fewest sessions, because the conference is large, or its shard fuller than others
-	Cooler   uint64 // of any of these: not on the shard that it would have been, because that one was busy
+	First    uint64 `metric:"first_total" help:"Endpoints that were the first of their conference and went to the shard with the fewest sessions."`
+	Together uint64 `metric:"together_total" help:"Endpoints placed on the shard that holds most of their conference."`
+	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on the shard with the fewest sessions because their conference is large or its shard is fuller than others."`
+	Cooler   uint64 `metric:"cooler_total" help:"Endpoints placed on another shard because the preferred one was busy."`
 }
 
 // load is what a shard has to do.

@@ -12,29 +12,30 @@ import (
 
 // Stats is a snapshot of a Node: of all shards together, and what tells them apart.
 type Stats struct {
-	Conferences, Endpoints int
-	Forward                forward.Counters
-	Transport              transport.Counters
-	Socket                 udp.Stats
-	Data                   data.Stats
-	BuffersInUse           int
-	Placement              Placement
-	Steered                int // addresses whose datagrams the kernel brings to their shard
-	Shards                 []ShardStats
+	Conferences  int                `metric:"conferences" help:"Active conferences."`
+	Endpoints    int                `metric:"endpoints" help:"Media endpoints in all conferences."`
+	Forward      forward.Counters   `metric:"forward"`
+	Transport    transport.Counters `metric:"transport"`
+	Socket       udp.Stats          `metric:"socket"`
+	Data         data.Stats         `metric:"data"`
+	BuffersInUse int                `metric:"buffers_in_use" help:"Packet buffers in use."`
+	Placement    Placement          `metric:"placement"`
+	Steered      int                `metric:"steered" help:"Client addresses whose datagrams the kernel steers to their shard."`
+	Shards       []ShardStats       `metric:"shards" label:"shard"`
 }
 
 // ShardStats are the figures of one shard.
 type ShardStats struct {
-	Sessions            int
-	DatagramsIn         uint64 // at its socket
-	DatagramsOut        uint64
-	DatagramsForOthers  uint64 // of those in, for sessions of other shards
-	PacketsOut          uint64 // of media
-	PacketsMirrored     uint64 // that came from publishers on other shards
-	LinkDrops           uint64 // of what it had for other shards, for want of room
-	BesideDrops         uint64 // of what came and went by other ways than the socket, for want of room
-	BusyNanoseconds     uint64 // time that its thread was not waiting …
-	LifetimeNanoseconds uint64 // … of so much
+	Sessions            int    `metric:"sessions" help:"Media sessions owned by the shard."`
+	DatagramsIn         uint64 `metric:"datagrams_in_total" help:"Datagrams received on the shard's socket."`
+	DatagramsOut        uint64 `metric:"datagrams_out_total" help:"Datagrams sent on the shard's socket."`
+	DatagramsForOthers  uint64 `metric:"datagrams_for_others_total" help:"Received datagrams that belonged to a session of another shard."`
+	PacketsOut          uint64 `metric:"packets_out_total" help:"Media packets sent by the shard."`
+	PacketsMirrored     uint64 `metric:"packets_mirrored_total" help:"Packets received from publishers on other shards."`
+	LinkDrops           uint64 `metric:"link_drops_total" help:"Packets and messages for other shards dropped because a ring was full."`
+	BesideDrops         uint64 `metric:"beside_drops_total" help:"Datagrams of external transports (ICE-TCP, in-process TURN) dropped because a queue was full."`
+	BusyNanoseconds     uint64 `metric:"busy_nanoseconds_total" help:"Time that the shard's thread spent working, in nanoseconds."`
+	LifetimeNanoseconds uint64 `metric:"lifetime_nanoseconds_total" help:"Time that the shard's thread has run, in nanoseconds. Busy time divided by this is its utilization."`
 }
 
 // Stats returns the figures of now.

@@ -41,16 +41,18 @@ type counters struct{ joins, resumes, expired, slow, violations, ingests, views 
 
 // Stats are figures for operators. The first three are of now, the others count from the start.
 type Stats struct {
-	Rooms, Sessions, Links int
-	Joins                  int64 // seats taken
-	Resumes                int64 // seats taken back
-	Expired                int64 // seats lost because nobody came back
-	Slow                   int64 // connections cut for lagging behind
-	Violations             int64 // connections cut for too many refused requests
-	Viewers                int   // of broadcasts, now
-	Ingests                int64 // streams that took a seat
-	Views                  int64 // viewers that came
-	Missed                 int64 // life events that the Witness was too slow for
+	Rooms      int   `metric:"rooms" help:"Rooms held in memory."`
+	Sessions   int   `metric:"sessions" help:"Participant sessions."`
+	Links      int   `metric:"links" help:"Open signaling connections."`
+	Joins      int64 `metric:"joins_total" help:"Participant sessions started."`
+	Resumes    int64 `metric:"resumes_total" help:"Participant sessions resumed on a new connection."`
+	Expired    int64 `metric:"expired_total" help:"Participant sessions that expired because the client did not reconnect."`
+	Slow       int64 `metric:"slow_total" help:"Signaling connections closed because the client read too slowly."`
+	Violations int64 `metric:"violations_total" help:"Signaling connections closed after too many refused requests."`
+	Viewers    int   `metric:"viewers" help:"Connected broadcast (WHEP) viewers."`
+	Ingests    int64 `metric:"ingests_total" help:"WHIP streams that joined a meeting."`
+	Views      int64 `metric:"views_total" help:"Broadcast (WHEP) viewer sessions started."`
+	Missed     int64 `metric:"missed_total" help:"Meeting lifecycle events dropped because the event listener was too slow."`
 }
 
 // New returns a Service. The caller closes it.

@@ -20,74 +20,84 @@ type counters struct {
 
 // Stats is a snapshot: int is a level of now, uint64 counts since the start.
 type Stats struct {
-	Allocations AllocationStats
-	// Connections is how many clients are connected over TCP, TLS and DTLS.
-	Connections int
-	// Flows is how many channels the offloader relays.
-	Flows     int
-	Fallbacks FallbackStats
-	// What was relayed, from clients and to them, by the server and by the offloader.
-	Up, Down, OffloadedUp, OffloadedDown Traffic
-	Requests                             RequestStats
-	Auth                                 AuthStats
-	Dropped                              DropStats
+	Allocations   AllocationStats `metric:"allocations"`
+	Connections   int             `metric:"connections" help:"Clients connected to the TURN server over TCP, TLS or DTLS."`
+	Flows         int             `metric:"flows" help:"Channels relayed by the offload engine."`
+	Fallbacks     FallbackStats   `metric:"fallbacks"`
+	Up            Traffic         `metric:"up" help:"Counts traffic from clients to peers through the TURN server."`
+	Down          Traffic         `metric:"down" help:"Counts traffic from peers to clients through the TURN server."`
+	OffloadedUp   Traffic         `metric:"offloaded_up" help:"Counts traffic from clients to peers through the offload engine."`
+	OffloadedDown Traffic         `metric:"offloaded_down" help:"Counts traffic from peers to clients through the offload engine."`
+	Requests      RequestStats    `metric:"requests"`
+	Auth          AuthStats       `metric:"auth"`
+	Dropped       DropStats       `metric:"dropped"`
 }
 
 // Traffic is payload.
-type Traffic struct{ Packets, Bytes uint64 }
+type Traffic struct {
+	Packets uint64 `metric:"packets_total" help:"Packets relayed."`
+	Bytes   uint64 `metric:"bytes_total" help:"Payload bytes relayed."`
+}
 
 // AllocationStats counts allocations, those of now by transport of the client and family of the relayed address.
 type AllocationStats struct {
-	Created, Deleted                uint64
-	Ended                           uint64 // by the operator
-	Moved                           uint64 // with their clients (RFC 8016)
-	UDP, TCP, TLS, DTLS, IPv4, IPv6 int
+	Created uint64 `metric:"created_total" help:"Allocations created."`
+	Deleted uint64 `metric:"deleted_total" help:"Allocations deleted."`
+	Ended   uint64 `metric:"ended_total" help:"Allocations ended by an operator."`
+	Moved   uint64 `metric:"moved_total" help:"Allocations moved to a new client address (RFC 8016)."`
+	UDP     int    `metric:"udp" help:"Active allocations of UDP clients."`
+	TCP     int    `metric:"tcp" help:"Active allocations of TCP clients."`
+	TLS     int    `metric:"tls" help:"Active allocations of TLS clients."`
+	DTLS    int    `metric:"dtls" help:"Active allocations of DTLS clients."`
+	IPv4    int    `metric:"i_pv4" help:"Active allocations with an IPv4 relayed address."`
+	IPv6    int    `metric:"i_pv6" help:"Active allocations with an IPv6 relayed address."`
 }
 
 // RequestStats counts what was asked for.
 type RequestStats struct {
-	Bindings uint64
-	// ConnectionsBound counts connections to peers (RFC 6062).
-	ConnectionsBound uint64
-	// QuotaRefused and PeerForbidden count requests that were refused for the quota and for the peer's address.
-	QuotaRefused, PeerForbidden uint64
-	// SentAway counts clients that were sent to another server.
-	SentAway uint64
+	Bindings         uint64 `metric:"bindings_total" help:"STUN Binding requests to the TURN server."`
+	ConnectionsBound uint64 `metric:"connections_bound_total" help:"TCP connections to peers that were bound (RFC 6062)."`
+	QuotaRefused     uint64 `metric:"quota_refused_total" help:"Requests refused by an allocation quota."`
+	PeerForbidden    uint64 `metric:"peer_forbidden_total" help:"Requests refused because the peer address is not allowed."`
+	SentAway         uint64 `metric:"sent_away_total" help:"Clients redirected to an alternate server."`
 }
 
 // AuthStats counts requests by what became of their credentials.
 type AuthStats struct {
-	Authenticated uint64
-	// None had no credentials yet, Incomplete only a part of them.
-	None, Incomplete, StaleNonce, Expired, UnknownUser, WrongPassword, OtherUser uint64
+	Authenticated uint64 `metric:"authenticated_total" help:"TURN requests authenticated."`
+	None          uint64 `metric:"none_total" help:"TURN requests without credentials, as a client's first request normally is."`
+	Incomplete    uint64 `metric:"incomplete_total" help:"TURN requests with incomplete credentials."`
+	StaleNonce    uint64 `metric:"stale_nonce_total" help:"TURN requests with a stale nonce."`
+	Expired       uint64 `metric:"expired_total" help:"TURN requests with expired time-limited credentials."`
+	UnknownUser   uint64 `metric:"unknown_user_total" help:"TURN requests from an unknown user."`
+	WrongPassword uint64 `metric:"wrong_password_total" help:"TURN requests with a wrong password."`
+	OtherUser     uint64 `metric:"other_user_total" help:"TURN requests with the credentials of a user who does not own the allocation."`
 }
 
 // DropStats counts what was dropped, by the reason.
 type DropStats struct {
-	Malformed uint64
-	// StrayIndications and StrayChannelData came from somebody without an allocation.
-	StrayIndications, StrayChannelData uint64
-	// Denied counts requests and connections from networks that are not served.
-	Denied uint64
-	// RateLimited counts requests of sources that ask too often.
-	RateLimited uint64
-	// NoPermission counts packets to and from peers without permission.
-	NoPermission uint64
-	// OverBandwidth counts packets over a limit; FlowsTakenBack the flows taken from the offloader for that.
-	OverBandwidth, FlowsTakenBack uint64
-	// Connections that broke off in their handshake, found no room, or never got an allocation.
-	FailedHandshakes, ConnectionsRefused, IdleConnections uint64
-	SendErrors, ReceiveErrors                             uint64
-	// Overflows counts frames for allocations of their own kind (both families, mobile) that found too many before them.
-	Overflows uint64
+	Malformed          uint64 `metric:"malformed_total" help:"Malformed messages dropped by the TURN server."`
+	StrayIndications   uint64 `metric:"stray_indications_total" help:"Indications dropped because the source has no allocation."`
+	StrayChannelData   uint64 `metric:"stray_channel_data_total" help:"ChannelData messages dropped because the source has no allocation."`
+	Denied             uint64 `metric:"denied_total" help:"Requests and connections dropped because the source network is denied."`
+	RateLimited        uint64 `metric:"rate_limited_total" help:"Requests dropped by the per-source rate limit."`
+	NoPermission       uint64 `metric:"no_permission_total" help:"Packets dropped because the peer has no permission."`
+	OverBandwidth      uint64 `metric:"over_bandwidth_total" help:"Packets dropped by a bandwidth limit."`
+	FlowsTakenBack     uint64 `metric:"flows_taken_back_total" help:"Flows removed from the offload engine to enforce a bandwidth limit."`
+	FailedHandshakes   uint64 `metric:"failed_handshakes_total" help:"TURN connections that failed during the handshake."`
+	ConnectionsRefused uint64 `metric:"connections_refused_total" help:"TURN connections refused by a connection limit."`
+	IdleConnections    uint64 `metric:"idle_connections_total" help:"TURN connections closed because they made no allocation in time."`
+	SendErrors         uint64 `metric:"send_errors_total" help:"Failed sends of the TURN server."`
+	ReceiveErrors      uint64 `metric:"receive_errors_total" help:"Failed receives of the TURN server."`
+	Overflows          uint64 `metric:"overflows_total" help:"Frames of dual-stack or mobile allocations dropped because their queue was full."`
 }
 
 // FallbackStats counts flows that the server relays because the offloader does not.
 type FallbackStats struct {
-	// Full: there was no room. NotTaken: it is none for the offloader, or its way is none. Lost: the offloader knew no more of it.
-	Full, NotTaken, Lost uint64
-	// GuardErrors counts clients that the guard could not be told of.
-	GuardErrors uint64
+	Full        uint64 `metric:"full_total" help:"Channels relayed by the TURN server because the offload engine was full."`
+	NotTaken    uint64 `metric:"not_taken_total" help:"Channels relayed by the TURN server because the offload engine does not support the flow or its route."`
+	Lost        uint64 `metric:"lost_total" help:"Channels relayed by the TURN server because the offload engine no longer had the flow."`
+	GuardErrors uint64 `metric:"guard_errors_total" help:"Failures to register a client with the eBPF packet filter."`
 }
 
 // Stats returns the figures of now.

@@ -104,10 +104,10 @@ const (
 
 // Stats are figures for operators: the first is of now, the others count from the start.
 type Stats struct {
-	Waiting  int   // entries that are not written yet
-	Written  int64 // rows
-	Lost     int64 // entries for which there was no room
-	Failures int64 // writes that were in vain; what they had is tried again
+	Waiting  int   `metric:"waiting" help:"Activity log entries queued for writing."`
+	Written  int64 `metric:"written_total" help:"Activity log entries written to the database."`
+	Lost     int64 `metric:"lost_total" help:"Activity log entries dropped because the queue was full."`
+	Failures int64 `metric:"failures_total" help:"Failed writes of the activity log; their entries are retried."`
 }
 
 // Log keeps entries. All methods may be called from any goroutine, also after Close.

@@ -70,10 +70,10 @@ func (s Secret) sign(id, timestamp string, body []byte) string {
 
 // Stats are figures for operators, from the start on.
 type Stats struct {
-	Delivered int64 // events, to one receiver each
-	Failures  int64 // tries that were in vain
-	Refused   int64 // events that a receiver did not want: it has answered with a status that trying again does not change
-	GivenUp   int64 // events that a receiver was too slow for, or away too long
+	Delivered int64 `metric:"delivered_total" help:"Webhook events delivered, counted once per receiver."`
+	Failures  int64 `metric:"failures_total" help:"Failed webhook delivery attempts."`
+	Refused   int64 `metric:"refused_total" help:"Webhook events that a receiver rejected with a status that is not retried."`
+	GivenUp   int64 `metric:"given_up_total" help:"Webhook events dropped because a receiver was too slow or unreachable for too long."`
 }
 
 // Sender tells the receivers. Its methods may be called from any goroutine.

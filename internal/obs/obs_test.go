@@ -111,23 +111,25 @@ func TestFuncs(t *testing.T) {
 
 func TestExpose(t *testing.T) {
 	type socket struct {
-		ReceivedBytes, GSOSegments uint64
+		Octets      uint64 `metric:"received_bytes_total" help:"Bytes received."`
+		GSOSegments uint64 `metric:"gso_segments_total" help:"Datagrams sent in batches."`
 	}
 	type stats struct {
-		Conferences int
-		Joins       int64
-		Socket      socket
-		Lanes       []socket
+		Conferences int      `metric:"conferences" help:"Active conferences."`
+		Joins       int64    `metric:"joins_total" help:"Joins."`
+		Main        socket   `metric:"socket" help:"Main socket only."`
+		Others      []socket `metric:"lanes" label:"lane"`
 	}
 	m := NewMetrics("v1")
-	figures, failing := stats{Conferences: 2, Joins: 3, Socket: socket{1 << 40, 5}, Lanes: []socket{{1, 2}, {3, 4}}}, error(nil)
+	figures, failing := stats{Conferences: 2, Joins: 3, Main: socket{1 << 40, 5}, Others: []socket{{1, 2}, {3, 4}}}, error(nil)
 	Expose(m, "sotto_sfu", "media node", func() (stats, error) { return figures, failing })
 	got := scrape(t, m)
 	for _, want := range []string{
 		"# TYPE sotto_sfu_conferences gauge", "\nsotto_sfu_conferences 2\n",
 		"# TYPE sotto_sfu_joins_total counter", "\nsotto_sfu_joins_total 3\n",
 		"\nsotto_sfu_socket_received_bytes_total 1.099511627776e+12\n",
-		"# HELP sotto_sfu_socket_gso_segments_total media node: gso segments.",
+		"# HELP sotto_sfu_socket_gso_segments_total Datagrams sent in batches. Main socket only.\n",
+		"# HELP sotto_sfu_lanes_gso_segments_total Datagrams sent in batches.\n",
 		"\nsotto_sfu_lanes_received_bytes_total{lane=\"0\"} 1\n",
 		"\nsotto_sfu_lanes_gso_segments_total{lane=\"1\"} 4\n",
 	} {
@@ -138,18 +140,6 @@ func TestExpose(t *testing.T) {
 	failing = errors.New("closed")
 	if got := scrape(t, m); strings.Contains(got, "sotto_sfu") {
 		t.Error("figures that could not be read are shown")
-	}
-}
-
-func TestSnake(t *testing.T) {
-	for name, want := range map[string]string{
-		"PacketsIn": "packets_in", "NACKsIn": "nacks_in", "NACKsOut": "nacks_out", "RTPIn": "rtp_in", "DTLSUnexpected": "dtls_unexpected",
-		"UnknownSSRC": "unknown_ssrc", "TURN": "turn", "GSOSegments": "gso_segments", "STUNMalformed": "stun_malformed", "MalformedRTCP": "malformed_rtcp",
-		"Late": "late", "NoBuffer": "no_buffer", "IDs": "ids",
-	} {
-		if got := snake(name); got != want {
-			t.Errorf("snake(%q) = %q, want %q", name, got, want)
-		}
 	}
 }
 

@@ -1,32 +1,38 @@
 package obs
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Expose shows a struct of figures, read once for each scrape. The packet
-// path counts in plain fields, and this is how they become metrics: int is a
-// level of now, int64 and uint64 count from the start, and a struct within
-// adds its name. Field PacketsIn of a struct exposed as sotto_sfu is
-// sotto_sfu_packets_in_total. A slice of structs, which must be short, adds its
-// name and a label: of Shards, sotto_sfu_shards_packets_in_total{shard="0"}.
-// When reading fails the figures are absent.
-func Expose[T any](m *Metrics, prefix, what string, read func() (T, error)) {
+// Expose registers the fields of a struct as metrics. It calls read once per scrape, so the packet
+// path can count in plain fields. If read fails, the metrics are absent from that scrape.
+//
+// Struct tags define each metric, so renaming a field does not rename it:
+//
+//	PacketsIn uint64  `metric:"packets_in_total" help:"Packets received."`
+//	Shards    []Shard `metric:"shards" label:"shard"`
+//
+// The metric tag is appended to prefix. An int field is a gauge; an int64 or uint64 field is a
+// counter. A nested struct extends the prefix, and its help, if any, follows that of each of its
+// fields. A slice of structs, which must be short, also adds a label with the element's index.
+//
+// A field without a metric tag is exposed under its Go name, which the compatibility tests reject.
+func Expose[T any](m *Metrics, prefix, _ string, read func() (T, error)) {
 	c := &exposed{read: func() (reflect.Value, error) {
 		v, err := read()
 		return reflect.ValueOf(v), err
 	}}
-	c.add(reflect.TypeFor[T](), prefix, what, list{}, nil)
+	c.addFields(reflect.TypeFor[T](), prefix, "", list{}, nil)
 	m.registry.MustRegister(c)
 }
 
-// exposed is a collector whose metrics follow from a type.
+// exposed is a collector whose metrics are defined by a struct type.
 type exposed struct {
 	read   func() (reflect.Value, error)
 	fields []field
@@ -34,40 +40,37 @@ type exposed struct {
 
 type field struct {
 	list  list
-	index []int // from the element of a list, if it is in one
+	index []int // relative to the list element, if the field is in a list
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
 }
 
-// list says where a slice of structs is, and what an element is called. The
-// zero list is none.
+// list locates a slice of structs and names the label of its index. The zero value means no list.
 type list struct {
 	index []int
 	label []string
 }
 
-func (c *exposed) add(t reflect.Type, prefix, what string, in list, index []int) {
+func (c *exposed) addFields(t reflect.Type, prefix, outerHelp string, in list, index []int) {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		at := append(index[:len(index):len(index)], i)
-		name := prefix + "_" + snake(f.Name)
+		name := prefix + "_" + cmp.Or(f.Tag.Get("metric"), f.Name)
+		help := strings.TrimSpace(f.Tag.Get("help") + " " + outerHelp)
 		kind := prometheus.CounterValue
 		switch f.Type.Kind() {
 		case reflect.Struct:
-			c.add(f.Type, name, what, in, at)
+			c.addFields(f.Type, name, help, in, at)
 			continue
 		case reflect.Slice:
-			label := strings.TrimSuffix(snake(f.Name), "s")
-			c.add(f.Type.Elem(), name, what, list{index: at, label: []string{label}}, nil)
+			c.addFields(f.Type.Elem(), name, help, list{index: at, label: []string{f.Tag.Get("label")}}, nil)
 			continue
 		case reflect.Int:
 			kind = prometheus.GaugeValue
 		case reflect.Int64, reflect.Uint64:
-			name += "_total"
 		default:
-			panic(fmt.Sprintf("obs: field %s of %v is neither a count nor a level", f.Name, t))
+			panic(fmt.Sprintf("obs: field %s of %v is neither a counter nor a gauge", f.Name, t))
 		}
-		help := fmt.Sprintf("%s: %s.", what, words(f.Name))
 		c.fields = append(c.fields, field{list: in, index: at, desc: prometheus.NewDesc(name, help, in.label, nil), kind: kind})
 	}
 }
@@ -103,29 +106,3 @@ func number(x reflect.Value) float64 {
 	}
 	return float64(x.Int())
 }
-
-// words splits a Go name: NACKsIn is "nacks in", RTPMalformed "rtp malformed".
-func words(name string) string {
-	runes := []rune(name)
-	var b strings.Builder
-	for i, r := range runes {
-		if i > 0 && unicode.IsUpper(r) {
-			afterLower := !unicode.IsUpper(runes[i-1])
-			// The last capital of a run begins the next word, unless it is the
-			// plural of an acronym.
-			beforeWord := i+1 < len(runes) && unicode.IsLower(runes[i+1]) && !plural(runes[i+1:])
-			if afterLower || beforeWord {
-				b.WriteByte(' ')
-			}
-		}
-		b.WriteRune(unicode.ToLower(r))
-	}
-	return b.String()
-}
-
-// plural says whether the rest of a name is an s that ends a word.
-func plural(rest []rune) bool {
-	return rest[0] == 's' && (len(rest) == 1 || unicode.IsUpper(rest[1]))
-}
-
-func snake(name string) string { return strings.ReplaceAll(words(name), " ", "_") }

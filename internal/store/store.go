@@ -76,11 +76,11 @@ type counters struct{ updates, commits, conflicts, waits, unknown atomic.Int64 }
 
 // Stats counts since the start.
 type Stats struct {
-	Updates   int64 // transactions that were acknowledged
-	Commits   int64 // of the database; fewer than updates when SQLite commits several at once
-	Conflicts int64 // tries that another transaction was in the way of
-	Waits     int64 // tries that found the database away
-	Unknown   int64 // outcomes nobody could know
+	Updates   int64 `metric:"updates_total" help:"Write transactions acknowledged."`
+	Commits   int64 `metric:"commits_total" help:"Database commits. SQLite may commit several updates at once."`
+	Conflicts int64 `metric:"conflicts_total" help:"Transaction attempts that conflicted with another transaction."`
+	Waits     int64 `metric:"waits_total" help:"Transaction attempts that found the database unavailable."`
+	Unknown   int64 `metric:"unknown_total" help:"Transactions whose outcome could not be determined."`
 }
 
 // Open opens the database, makes it if it is an SQLite file that is not there, and brings its tables up to date.

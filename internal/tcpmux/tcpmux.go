@@ -81,9 +81,12 @@ type Config struct {
 
 // Stats counts connections.
 type Stats struct {
-	HTTPS, TURN, TURNTLS, ICE uint64
-	Refused                   uint64 // too many at once, or of a kind that is not spoken here
-	Failed                    uint64 // broken off, or silent for too long
+	HTTPS   uint64 `metric:"https_total" help:"Connections to the HTTPS port identified as HTTPS."`
+	TURN    uint64 `metric:"turn_total" help:"Connections to the HTTPS port identified as TURN over TCP."`
+	TURNTLS uint64 `metric:"turntls_total" help:"Connections to the HTTPS port identified as TURN over TLS."`
+	ICE     uint64 `metric:"ice_total" help:"Connections to the HTTPS port identified as ICE-TCP."`
+	Refused uint64 `metric:"refused_total" help:"Connections to the HTTPS port refused because of a connection limit or a protocol that is not enabled."`
+	Failed  uint64 `metric:"failed_total" help:"Connections to the HTTPS port that closed or timed out before their protocol was identified."`
 }
 
 // Mux is one port. What it accepts comes out of its listeners.

@@ -109,22 +109,21 @@ type Features struct {
 
 // Stats is a snapshot of a socket's counters since it was opened.
 type Stats struct {
-	ReceivedDatagrams, ReceivedBytes uint64
-	SentDatagrams, SentBytes         uint64
-	// ReceiveCalls, SendCalls and WaitCalls count system calls.
-	ReceiveCalls, SendCalls, WaitCalls uint64
-	// GROSegments and GSOSegments are the datagrams that came and left in runs of two
-	// or more, out of the totals above.
-	GROSegments, GSOSegments uint64
-	// GSORefusals counts runs that the kernel refused and that then went out singly.
-	GSORefusals uint64
-	// SendErrors counts datagrams that the kernel or the path refused, SendDrops those
-	// that found the send buffer full.
-	SendErrors, SendDrops uint64
-	// ReceiveErrors counts failed receive calls, ReceiveDrops the datagrams that found the
-	// receive buffer full (as of the latest datagram received), Truncated those that
-	// were too large for a packet buffer and were thrown away.
-	ReceiveErrors, ReceiveDrops, Truncated uint64
+	ReceivedDatagrams uint64 `metric:"received_datagrams_total" help:"UDP datagrams received."`
+	ReceivedBytes     uint64 `metric:"received_bytes_total" help:"UDP payload bytes received."`
+	SentDatagrams     uint64 `metric:"sent_datagrams_total" help:"UDP datagrams sent."`
+	SentBytes         uint64 `metric:"sent_bytes_total" help:"UDP payload bytes sent."`
+	ReceiveCalls      uint64 `metric:"receive_calls_total" help:"Receive system calls."`
+	SendCalls         uint64 `metric:"send_calls_total" help:"Send system calls."`
+	WaitCalls         uint64 `metric:"wait_calls_total" help:"System calls that waited for the socket."`
+	GROSegments       uint64 `metric:"gro_segments_total" help:"Datagrams received in GRO batches of two or more."`
+	GSOSegments       uint64 `metric:"gso_segments_total" help:"Datagrams sent in GSO batches of two or more."`
+	GSORefusals       uint64 `metric:"gso_refusals_total" help:"GSO batches that the kernel rejected and that were then sent one datagram at a time."`
+	SendErrors        uint64 `metric:"send_errors_total" help:"Datagrams rejected by the kernel or the network path."`
+	SendDrops         uint64 `metric:"send_drops_total" help:"Datagrams dropped because the send buffer was full."`
+	ReceiveErrors     uint64 `metric:"receive_errors_total" help:"Failed receive system calls."`
+	ReceiveDrops      uint64 `metric:"receive_drops_total" help:"Datagrams dropped because the receive buffer was full, as of the last datagram received."`
+	Truncated         uint64 `metric:"truncated_total" help:"Datagrams dropped because they were larger than a packet buffer."`
 }
 
 // counters is Stats as it is kept: written by the owner, read by anyone.

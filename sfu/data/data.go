@@ -98,11 +98,19 @@ type Closed struct {
 
 // Stats count, but for the first two, from the start.
 type Stats struct {
-	Members, Channels                   int // of now: with an association, and that members have opened
-	MessagesIn, BytesIn                 int64
-	MessagesOut, BytesOut               int64
-	Muted, Limited, Overrun, Oversized  int64 // messages dropped: of muted members, above the rate, for a slow receiver, too large for one
-	ClosedSlow, ClosedTooBig, NotOpened int64 // channels
+	Members      int   `metric:"members" help:"Participants with an SCTP association."`
+	Channels     int   `metric:"channels" help:"Data channels that participants have open."`
+	MessagesIn   int64 `metric:"messages_in_total" help:"Data channel messages received."`
+	BytesIn      int64 `metric:"bytes_in_total" help:"Data channel bytes received."`
+	MessagesOut  int64 `metric:"messages_out_total" help:"Data channel messages sent."`
+	BytesOut     int64 `metric:"bytes_out_total" help:"Data channel bytes sent."`
+	Muted        int64 `metric:"muted_total" help:"Data channel messages dropped because the sender is muted."`
+	Limited      int64 `metric:"limited_total" help:"Data channel messages dropped by the rate limit."`
+	Overrun      int64 `metric:"overrun_total" help:"Data channel messages dropped because a receiver was too slow."`
+	Oversized    int64 `metric:"oversized_total" help:"Data channel messages dropped because they were too large for a receiver."`
+	ClosedSlow   int64 `metric:"closed_slow_total" help:"Data channels closed because the receiver was too slow."`
+	ClosedTooBig int64 `metric:"closed_too_big_total" help:"Data channels closed because a message was too large."`
+	NotOpened    int64 `metric:"not_opened_total" help:"Data channels that were refused or failed to open."`
 }
 
 type counters struct {

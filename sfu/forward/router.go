@@ -64,42 +64,46 @@ type Config struct {
 
 // Counters of a Router: monotonic, written by the shard's thread.
 type Counters struct {
-	PacketsIn, BytesIn    uint64 // media packets accepted from publishers
-	PacketsOut, BytesOut  uint64 // media packets sent into legs, retransmissions apart
-	Retransmitted         uint64 // packets sent again on request
-	Echoed                uint64 // and once more, on links that lose much
-	Noticed               uint64 // packets there that were found lost before anybody asked for them
-	Parity                uint64 // FlexFEC packets sent, on long links that lose much
-	ParityDropped         uint64 // and not sent for want of room
-	RetransmitMissed      uint64 // requests that were not answered: the packet is kept no more or of no use, there is no RTX, or too much is asked for
-	RetransmitHeld        uint64 // requests that waited for room on the receiver's link
-	Recovered             uint64 // packets that came by retransmission from the publisher
-	Duplicates            uint64 // packets dropped because they had come before (probes, mostly)
-	Evened                uint64 // packets padded, to leave in one run with others of their picture
-	Padding               uint64 // probes without content on a retransmission stream
-	UnknownSSRC           uint64 // packets of a stream that belongs to no publication
-	UnknownPayload        uint64 // packets with a payload type that was not negotiated
-	Mirrored              uint64 // packets that came from another shard
-	MirrorNoBuffer        uint64 // and found no buffer
-	Muted                 uint64 // packets of a muted track, not forwarded
-	Redundant             uint64 // packets of redundant sound (RFC 2198) that came
-	Unpacked              uint64 // and packets of it sent into legs without the redundancy
-	Late                  uint64 // packets too old for a leg's numbering
-	Fillers               uint64 // empty packets in the place of some that came late and are not wanted
-	Openings              uint64 // legs that began with a key frame of before they came
-	Paced                 uint64 // packets that waited for room on their receiver's link
-	PacerDropped          uint64 // packets that would have waited too long; the picture begins anew
-	Probes                uint64 // packets sent again to try a higher rate
-	SendErrors            uint64 // packets that the transport did not take
-	KeyRequestsIn         uint64 // PLI and FIR of subscribers
-	KeyRequestsOut        uint64 // PLI sent to publishers
-	NACKsIn, NACKsOut     uint64 // sequence numbers asked for
-	FeedbackIn            uint64 // feedback packets of subscribers on arrivals
-	FeedbackOut           uint64 // and to publishers
-	ReportsIn, ReportsOut uint64 // SR and RR packets
-	MalformedRTCP         uint64
-	IgnoredRTCP           uint64 // well-formed packets of types we have no use for
-	ReceiverEstimates     uint64 // REMB packets
+	PacketsIn         uint64 `metric:"packets_in_total" help:"Media packets accepted from publishers."`
+	BytesIn           uint64 `metric:"bytes_in_total" help:"Media bytes accepted from publishers."`
+	PacketsOut        uint64 `metric:"packets_out_total" help:"Media packets sent to subscribers, excluding retransmissions."`
+	BytesOut          uint64 `metric:"bytes_out_total" help:"Media bytes sent to subscribers, excluding retransmissions."`
+	Retransmitted     uint64 `metric:"retransmitted_total" help:"Packets retransmitted in response to a NACK."`
+	Echoed            uint64 `metric:"echoed_total" help:"Duplicate retransmissions sent on lossy links."`
+	Noticed           uint64 `metric:"noticed_total" help:"Packets on lossy links that were detected as lost before a NACK arrived."`
+	Parity            uint64 `metric:"parity_total" help:"FlexFEC packets sent on lossy links with a long round-trip time."`
+	ParityDropped     uint64 `metric:"parity_dropped_total" help:"FlexFEC packets not sent for lack of bandwidth."`
+	RetransmitMissed  uint64 `metric:"retransmit_missed_total" help:"Retransmission requests not served: the packet has expired or is obsolete, RTX was not negotiated, or the request rate is too high."`
+	RetransmitHeld    uint64 `metric:"retransmit_held_total" help:"Retransmissions delayed until the subscriber's link had capacity."`
+	Recovered         uint64 `metric:"recovered_total" help:"Packets recovered by retransmission from the publisher."`
+	Duplicates        uint64 `metric:"duplicates_total" help:"Duplicate packets dropped, mostly bandwidth probes."`
+	Evened            uint64 `metric:"evened_total" help:"Packets padded to share a GSO batch with the other packets of their video frame."`
+	Padding           uint64 `metric:"padding_total" help:"Padding-only packets received on retransmission streams."`
+	UnknownSSRC       uint64 `metric:"unknown_ssrc_total" help:"Packets with an SSRC that belongs to no publication."`
+	UnknownPayload    uint64 `metric:"unknown_payload_total" help:"Packets with a payload type that was not negotiated."`
+	Mirrored          uint64 `metric:"mirrored_total" help:"Packets received from another shard."`
+	MirrorNoBuffer    uint64 `metric:"mirror_no_buffer_total" help:"Packets from another shard dropped because no buffer was free."`
+	Muted             uint64 `metric:"muted_total" help:"Packets of muted tracks, which are not forwarded."`
+	Redundant         uint64 `metric:"redundant_total" help:"Redundant audio packets (RFC 2198) received."`
+	Unpacked          uint64 `metric:"unpacked_total" help:"Redundant audio packets forwarded with the redundancy removed."`
+	Late              uint64 `metric:"late_total" help:"Packets too old for the sequence number space of a subscriber's stream."`
+	Fillers           uint64 `metric:"fillers_total" help:"Empty packets sent in place of late packets that the subscriber does not need."`
+	Openings          uint64 `metric:"openings_total" help:"Subscriptions started from the key-frame cache."`
+	Paced             uint64 `metric:"paced_total" help:"Packets delayed by the pacer."`
+	PacerDropped      uint64 `metric:"pacer_dropped_total" help:"Packets dropped because they would have waited too long in the pacer; the video then restarts."`
+	Probes            uint64 `metric:"probes_total" help:"Packets resent to probe for a higher bitrate."`
+	SendErrors        uint64 `metric:"send_errors_total" help:"Packets that the transport did not accept."`
+	KeyRequestsIn     uint64 `metric:"key_requests_in_total" help:"Key-frame requests (PLI and FIR) received from subscribers."`
+	KeyRequestsOut    uint64 `metric:"key_requests_out_total" help:"Key-frame requests (PLI) sent to publishers."`
+	NACKsIn           uint64 `metric:"nacks_in_total" help:"Sequence numbers requested in NACKs from subscribers."`
+	NACKsOut          uint64 `metric:"nacks_out_total" help:"Sequence numbers requested in NACKs to publishers."`
+	FeedbackIn        uint64 `metric:"feedback_in_total" help:"Congestion control feedback packets received from subscribers."`
+	FeedbackOut       uint64 `metric:"feedback_out_total" help:"Congestion control feedback packets sent to publishers."`
+	ReportsIn         uint64 `metric:"reports_in_total" help:"RTCP sender and receiver reports received."`
+	ReportsOut        uint64 `metric:"reports_out_total" help:"RTCP sender and receiver reports sent."`
+	MalformedRTCP     uint64 `metric:"malformed_rtcp_total" help:"Malformed RTCP packets."`
+	IgnoredRTCP       uint64 `metric:"ignored_rtcp_total" help:"Well-formed RTCP packets of types that the server does not use."`
+	ReceiverEstimates uint64 `metric:"receiver_estimates_total" help:"REMB packets received."`
 }
 
 // Router forwards for all sessions of a shard. It implements transport.Handler.

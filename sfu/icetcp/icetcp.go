@@ -38,13 +38,18 @@ type Config struct {
 
 // Stats are the figures of a Server.
 type Stats struct {
-	Connections               int    // of now
-	Accepted, Refused         uint64 // refused for there were too many
-	FramesIn, FramesOut       uint64
-	BytesIn, BytesOut         uint64
-	DropsIn, DropsOut         uint64 // for want of room
-	ClosedIdle, ClosedFraming uint64
-	Late                      uint64 // frames for connections that had ended
+	Connections   int    `metric:"connections" help:"Open ICE-TCP connections."`
+	Accepted      uint64 `metric:"accepted_total" help:"ICE-TCP connections accepted."`
+	Refused       uint64 `metric:"refused_total" help:"ICE-TCP connections refused by the connection limit."`
+	FramesIn      uint64 `metric:"frames_in_total" help:"ICE-TCP frames received."`
+	FramesOut     uint64 `metric:"frames_out_total" help:"ICE-TCP frames sent."`
+	BytesIn       uint64 `metric:"bytes_in_total" help:"Bytes received over ICE-TCP."`
+	BytesOut      uint64 `metric:"bytes_out_total" help:"Bytes sent over ICE-TCP."`
+	DropsIn       uint64 `metric:"drops_in_total" help:"Inbound ICE-TCP frames dropped because a queue was full."`
+	DropsOut      uint64 `metric:"drops_out_total" help:"Outbound ICE-TCP frames dropped because a queue was full."`
+	ClosedIdle    uint64 `metric:"closed_idle_total" help:"ICE-TCP connections closed because they were idle."`
+	ClosedFraming uint64 `metric:"closed_framing_total" help:"ICE-TCP connections closed because of a framing error."`
+	Late          uint64 `metric:"late_total" help:"Outbound ICE-TCP frames for connections that had already closed."`
 }
 
 // longest is the longest frame that is taken: longer ones are no datagrams of a media session.

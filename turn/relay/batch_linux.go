@@ -43,20 +43,19 @@ type Batch struct {
 
 // BatchStats counts what a Batch has done since its start.
 type BatchStats struct {
-	// Relayed is how many packets were handed on, Joined how many of them in runs of two or more.
-	Relayed, Joined uint64
-	// Left is how many datagrams were left to the server, Overflowed how many more it had no time for.
-	Left, Overflowed uint64
-	// Waits counts how often a shard has slept, Gathers in how many of them it let datagrams gather.
-	Waits, Gathers uint64
-	// ReceiveCalls and SendCalls count system calls.
-	ReceiveCalls, SendCalls uint64
-	// GSORefusals counts runs that a path took only one by one.
-	GSORefusals uint64
-	// SendErrors counts packets of Relayed that the kernel or the path refused, SendDrops those that found the send buffer full.
-	SendErrors, SendDrops uint64
-	// ReceiveErrors counts failed calls, Truncated datagrams that were too large.
-	ReceiveErrors, Truncated uint64
+	Relayed       uint64 `metric:"relayed_total" help:"Packets relayed by the batch engine."`
+	Joined        uint64 `metric:"joined_total" help:"Packets that the batch engine relayed in GSO batches of two or more."`
+	Left          uint64 `metric:"left_total" help:"Datagrams that the batch engine passed to the TURN server."`
+	Overflowed    uint64 `metric:"overflowed_total" help:"Datagrams for the TURN server dropped because its queue was full."`
+	Waits         uint64 `metric:"waits_total" help:"Times that a shard of the batch engine slept."`
+	Gathers       uint64 `metric:"gathers_total" help:"Sleeps of the batch engine that served to accumulate a larger batch."`
+	ReceiveCalls  uint64 `metric:"receive_calls_total" help:"Receive system calls of the batch engine."`
+	SendCalls     uint64 `metric:"send_calls_total" help:"Send system calls of the batch engine."`
+	GSORefusals   uint64 `metric:"gso_refusals_total" help:"GSO batches that a path accepted only one datagram at a time."`
+	SendErrors    uint64 `metric:"send_errors_total" help:"Relayed packets rejected by the kernel or the network path."`
+	SendDrops     uint64 `metric:"send_drops_total" help:"Relayed packets dropped because the send buffer was full."`
+	ReceiveErrors uint64 `metric:"receive_errors_total" help:"Failed receive system calls of the batch engine."`
+	Truncated     uint64 `metric:"truncated_total" help:"Datagrams that were too large for the batch engine."`
 }
 
 type batchCounters struct {

@@ -53,15 +53,14 @@ var ErrDriver = errors.New("relay: its driver has no XDP")
 
 // Stats is what an engine in the kernel says of itself: int is a level of now, uint64 counts since the start.
 type Stats struct {
-	Interfaces int // that it is attached to
-	Drivers    int // of these, those that it relays in by XDP
-	Flows      int // that it was told of
-	Stranded   int // of these, the flows whose way is lost: the server relays them meanwhile
-	// Losses counts flows that were given back to the server because their way or their interface was lost, Returns those that have
-	// come again.
-	Losses, Returns uint64
-	// Strays counts entries that belonged to no allocation, Gaps those that were missing; both were put right.
-	Strays, Gaps uint64
+	Interfaces int    `metric:"interfaces" help:"Network interfaces that the eBPF relay is attached to."`
+	Drivers    int    `metric:"drivers" help:"Network interfaces on which the eBPF relay runs in the driver (XDP)."`
+	Flows      int    `metric:"flows" help:"Flows assigned to the eBPF relay."`
+	Stranded   int    `metric:"stranded" help:"Flows of the eBPF relay that have lost their route and are relayed in user space until it returns."`
+	Losses     uint64 `metric:"losses_total" help:"Flows moved to user space because their route or interface was lost."`
+	Returns    uint64 `metric:"returns_total" help:"Flows moved back to the eBPF relay after their route or interface returned."`
+	Strays     uint64 `metric:"strays_total" help:"Entries removed from the eBPF maps because they belonged to no allocation."`
+	Gaps       uint64 `metric:"gaps_total" help:"Missing entries restored to the eBPF maps."`
 }
 
 // unmapped is the flow with IPv4 addresses in their short form.
