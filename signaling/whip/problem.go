@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -49,7 +49,7 @@ func fromService(err error) *Problem {
 	if !errors.As(err, &e) {
 		e = &wire.Error{Code: wire.Internal, Message: "the server failed", Hint: "its log says more"}
 	}
-	status := door.Status(err)
+	status := frontend.Status(err)
 	switch e.Code {
 	case wire.RoomFull:
 		status = http.StatusServiceUnavailable

@@ -13,7 +13,7 @@ import (
 	"sync"
 
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 )
 
 // Config is what the front door is made of.
@@ -109,9 +109,9 @@ func preflight(methods string) http.HandlerFunc {
 
 // caller says who makes a request. Without a token only this machine's own pages and programs are listened to.
 func (h *Handler) caller(r *http.Request) (signaling.Caller, bool) {
-	bearer, ok := door.Bearer(r)
+	bearer, ok := frontend.Bearer(r)
 	return signaling.Caller{
-		Loopback: bearer == "" && !h.cfg.DistrustLoopback && door.Loopback(r, h.cfg.Origins) && door.SameOrigin(r, h.cfg.Origins), Bearer: bearer,
+		Loopback: bearer == "" && !h.cfg.DistrustLoopback && frontend.Loopback(r, h.cfg.Origins) && frontend.SameOrigin(r, h.cfg.Origins), Bearer: bearer,
 	}, ok
 }
 

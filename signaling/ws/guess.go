@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/network"
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -91,10 +91,10 @@ func (h *Handler) findRoom(w http.ResponseWriter, r *http.Request) {
 	}
 	found, err := h.svc.FindRoom(r.Context(), body)
 	if err != nil {
-		if door.Status(err) == http.StatusNotFound {
+		if frontend.Status(err) == http.StatusNotFound {
 			h.guesses.wrong(from, time.Now())
 		}
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	respond(w, http.StatusOK, found)

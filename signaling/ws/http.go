@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -21,17 +21,17 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	bearer, ok := door.Bearer(r)
+	bearer, ok := frontend.Bearer(r)
 	if !ok {
 		refuse(w, http.StatusBadRequest, &wire.Error{
 			Code: wire.BadRequest, Message: "the Authorization header is not of the form Bearer TOKEN", Hint: "",
 		})
 		return
 	}
-	local := !h.cfg.DistrustLoopback && door.Loopback(r, h.cfg.Origins)
+	local := !h.cfg.DistrustLoopback && frontend.Loopback(r, h.cfg.Origins)
 	m, err := h.svc.OpenMeeting(r.Context(), signaling.Caller{Loopback: local, Bearer: bearer, Remote: r.RemoteAddr}, body)
 	if err != nil {
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	m.URL = "https://" + r.Host + "/m/" + m.Room
@@ -45,7 +45,7 @@ func (h *Handler) joinToken(w http.ResponseWriter, r *http.Request) {
 	}
 	t, err := h.svc.JoinToken(r.Context(), r.PathValue("room"), body)
 	if err != nil {
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	respond(w, http.StatusOK, t)
@@ -58,7 +58,7 @@ func (h *Handler) roomCode(w http.ResponseWriter, r *http.Request) {
 	}
 	c, err := h.svc.RoomCode(r.Context(), r.PathValue("room"), body)
 	if err != nil {
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	respond(w, http.StatusOK, c)
@@ -71,7 +71,7 @@ func (h *Handler) watchToken(w http.ResponseWriter, r *http.Request) {
 	}
 	t, err := h.svc.WatchToken(r.Context(), r.PathValue("room"), body)
 	if err != nil {
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	respond(w, http.StatusOK, t)
@@ -93,7 +93,7 @@ func notFound(w http.ResponseWriter, _ *http.Request) {
 
 // body reads the JSON body of a call from a page that may make it. An empty one stands for {}.
 func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
-	if !door.SameOrigin(r, h.cfg.Origins) {
+	if !frontend.SameOrigin(r, h.cfg.Origins) {
 		refuse(w, http.StatusForbidden, &wire.Error{
 			Code: wire.Forbidden, Message: "a page of another site may not call", Hint: "add its host to the allowed origins of this server",
 		})
@@ -121,7 +121,7 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 		return false
 	}
 	if refusal := wire.DecodeBody(text, into); refusal != nil {
-		refuse(w, door.Status(refusal), refusal)
+		refuse(w, frontend.Status(refusal), refusal)
 		return false
 	}
 	return true

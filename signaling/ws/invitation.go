@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -26,12 +26,12 @@ func (h *Handler) invitation(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	e, refusal := appointment(q)
 	if refusal != nil {
-		refuse(w, door.Status(refusal), refusal)
+		refuse(w, frontend.Status(refusal), refusal)
 		return
 	}
 	room, code, err := h.svc.Invite(r.Context(), r.PathValue("room"), q.Get("code"))
 	if err != nil {
-		refuse(w, door.Status(err), err)
+		refuse(w, frontend.Status(err), err)
 		return
 	}
 	at, length := e.Start.UTC().Format(time.RFC3339), strconv.Itoa(int(e.End.Sub(e.Start)/time.Minute))

@@ -17,7 +17,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/internal/door"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -89,7 +89,7 @@ const readLimit = 4 * wire.MaxFrameBytes
 
 // socket is one WebSocket, from its handshake to its end.
 func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
-	if !door.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
+	if !frontend.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
 		refuse(w, http.StatusForbidden, &wire.Error{
 			Code: wire.Forbidden, Message: "a page of another site may not connect", Hint: "add its origin to server.embedders in the configuration of this server",
 		})

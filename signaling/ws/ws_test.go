@@ -20,8 +20,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
-	"github.com/sotto-edge/sotto/signaling/internal/door"
 	"github.com/sotto-edge/sotto/signaling/internal/fake"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -514,7 +514,7 @@ func TestHTTPRefusals(t *testing.T) {
 }
 
 func TestStatus(t *testing.T) {
-	if s := door.Status(errors.New("x")); s != http.StatusInternalServerError {
+	if s := frontend.Status(errors.New("x")); s != http.StatusInternalServerError {
 		t.Errorf("status %d", s)
 	}
 	rec := httptest.NewRecorder()

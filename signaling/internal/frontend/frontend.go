@@ -1,6 +1,6 @@
-// Package door is what the front doors over HTTP have in common: where a request comes from, what token it shows, and by which status
-// a refusal is said. It keeps nothing and decides nothing.
-package door
+// Package frontend holds the request checks that the HTTP frontends (ws and whip) share: origin,
+// loopback, bearer token, and the HTTP status of an error code. It is stateless.
+package frontend
 
 import (
 	"errors"
