@@ -16,6 +16,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu/layer/layertest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -236,8 +237,8 @@ func TestOpaqueLayers(t *testing.T) {
 		"av1 L3T3":              {full},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "av1 L3T3_KEY" {
-				t.Skip("one kind of stream is enough")
+			if name != "av1 L3T3_KEY" && !suite.Selected(suite.Timing) {
+				suite.Require(t, suite.Media)
 			}
 			t.Parallel()
 			m := newMeeting(t)
@@ -311,7 +312,7 @@ func (d *decoder) judge(t *testing.T, late time.Duration) {
 	waiting, first := d.recv.Waiting()
 	t.Logf("%d packets, %d lost for good; %d frames decoded, %d in vain, %d waiting, longest gap %d pictures, asked %d times; the machine was late by %s",
 		len(packets), lost, len(d.recv.Order), d.recv.GivenUp, waiting, d.longest, d.helped, late.Round(time.Millisecond))
-	if d.longest > freeze+int(2*late/pictureEvery) || d.helped > 0 {
+	if suite.Selected(suite.Timing) && d.longest > freeze+int(2*late/pictureEvery) || d.helped > 0 {
 		t.Errorf("nothing to decode for %d pictures, a key frame had to be asked for %d times", d.longest, d.helped)
 	}
 	if n := waiting + d.recv.GivenUp; n > len(d.recv.Order)/50 {

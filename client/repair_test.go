@@ -11,6 +11,7 @@ import (
 	"github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -209,7 +210,7 @@ func TestTransportFeedback(t *testing.T) {
 		if len(cc.RecvDeltas) != int(cc.PacketStatusCount) {
 			t.Errorf("feedback %d: %d packets, %d of them came", i, cc.PacketStatusCount, len(cc.RecvDeltas))
 		}
-		if sum > int64((time.Second+beat.late())/time.Microsecond) {
+		if suite.Selected(suite.Timing) && sum > int64((time.Second+beat.late())/time.Microsecond) {
 			t.Errorf("feedback %d covers %d µs", i, sum)
 		}
 	}
@@ -217,7 +218,7 @@ func TestTransportFeedback(t *testing.T) {
 		t.Errorf("%d packets reported, %d sent", packets, sent)
 	}
 	// Twelve at 100 ms are 1.1 s; more only when the machine is busy.
-	if took < 800*time.Millisecond {
+	if suite.Selected(suite.Timing) && took < 800*time.Millisecond {
 		t.Errorf("twelve feedbacks within %s", took)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -45,7 +46,7 @@ func TestConferenceOverShards(t *testing.T) {
 func overShards(t *testing.T, steering func([]*udp.Socket) sfu.Steering, steered bool) (crossed uint64) {
 	// So few that under the race detector, too, two cores keep up: on links that seem to stand still the server leaves pictures out.
 	receivers, packets := 20, 200
-	if testing.Short() {
+	if !suite.Selected(suite.Media) {
 		receivers, packets = 12, 100
 	}
 	m := newServer(t, nil, func(cfg *sfu.Config) { cfg.Steering = steering }).open(t)

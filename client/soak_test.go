@@ -17,6 +17,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -175,10 +176,8 @@ func (c *crowd) run(n int, lasts time.Duration) {
 // gone nothing of them is left: goroutines and file descriptors are as many as before, and the heap within 5 %. SOTTO_SOAK gives a
 // time and makes it a hundred clients.
 func TestSoak(t *testing.T) {
+	suite.Require(t, suite.Soak)
 	clients, lasts := 25, 10*time.Second
-	if testing.Short() {
-		lasts = 4 * time.Second
-	}
 	if text := os.Getenv("SOTTO_SOAK"); text != "" {
 		d, err := time.ParseDuration(text)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 )
@@ -54,8 +55,8 @@ func (f *fixture) takeIn(t *testing.T, b []byte) {
 func TestHandoverWithAWrongByte(t *testing.T) {
 	f, shown, h := taker(t)
 	whole, step := h.Expose(), 1
-	if testing.Short() {
-		step = 7
+	if !suite.Selected(suite.Media) {
+		step = 29
 	}
 	places := []int{-1}
 	for i := range whole { // of the one track that is shown in a slot: where it is published, shown and wanted

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/sfu/transport"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
@@ -17,6 +18,7 @@ import (
 // would wait for up to 50 ms. Half of these come to the wrong one. What a busy machine takes for anybody's answer is no fault of the node:
 // it is measured beside, and there are three tries.
 func TestChecksDoNotWaitAtTheWrongShard(t *testing.T) {
+	suite.Require(t, suite.Timing)
 	f := start(t, func(c *sfu.Config) { c.Shards, c.Together = 2, 100 })
 	const limit = 20 * time.Millisecond
 	echo := dial(t, "127.0.0.1", reflector(t))

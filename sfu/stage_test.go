@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu"
 )
 
@@ -316,7 +317,7 @@ func TestSeenCalm(t *testing.T) {
 // heard, and the first offer does.
 func TestHeardOfHundreds(t *testing.T) {
 	n := 300
-	if testing.Short() {
+	if !suite.Selected(suite.Media) {
 		n = 60
 	}
 	s := newStage(t, n, nil)

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,6 +22,7 @@ import (
 	pion3 "github.com/pion/turn/v3"
 	pion5 "github.com/pion/turn/v5"
 
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
@@ -224,6 +226,9 @@ func TestCoturnClient(t *testing.T) {
 		{"TCP allocations over TLS", s.tls, "-c -T -S", far4},
 		{"TCP allocations of IPv6", at6(turn.TCP), "-c -T -x", far6},
 	} {
+		if !suite.Selected(suite.TURN) && !slices.Contains([]string{"UDP channels", "UDP indications", "TLS channels", "DTLS channels", "TCP allocations"}, tt.title) {
+			continue
+		}
 		running.Add(1)
 		go func() {
 			defer running.Done()
@@ -251,10 +256,8 @@ func TestCoturnClient(t *testing.T) {
 // TestCoturnPassive: its -P has a peer that connects to the relayed address (RFC 6062 §5.3). Of its messages the client reports half
 // as lost, with any server: its peer reads plain bytes as if they were STUN and counts none. So the server's figures tell what came.
 func TestCoturnPassive(t *testing.T) {
+	suite.Require(t, suite.TURN)
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it takes its time")
-	}
 	program, err := exec.LookPath("turnutils_uclient")
 	if err != nil {
 		t.Skip("turnutils_uclient is not installed: `make deps` brings it")

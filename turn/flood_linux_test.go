@@ -11,15 +11,14 @@ import (
 	"github.com/pion/stun/v4"
 
 	"github.com/sotto-edge/sotto/internal/netlab"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/turn"
 )
 
 // TestFlood [A4]: strangers who ask for everything, from many addresses, cost an established relay no packet. The rates are moderate,
 // for a machine that does other things beside; on one that loses packets without strangers nothing is judged.
 func TestFlood(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes its time")
-	}
+	suite.Require(t, suite.Timing)
 	clients, server, peers := threeMachines(t)
 	strangers := netlab.New(t)
 	netlab.Join(netlab.End{Namespace: server, Device: "s2", Addresses: []string{"198.18.3.1/24"}}, netlab.End{Namespace: strangers, Device: "x0", Addresses: []string{"198.18.3.2/24"}})

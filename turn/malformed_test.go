@@ -17,6 +17,7 @@ import (
 
 	"github.com/pion/stun/v4"
 
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/auth"
 )
@@ -167,7 +168,7 @@ func (m *inMemory) sign(b []byte) []byte {
 // nothing behind.
 func TestMalformed(t *testing.T) {
 	each := 200_000
-	if testing.Short() {
+	if !suite.Selected(suite.TURN) {
 		each = 3_000
 	}
 	files := func() int {

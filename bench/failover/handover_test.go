@@ -9,6 +9,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/failover"
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -21,7 +22,12 @@ func TestHandOver(t *testing.T) {
 		for name, profile := range map[string]dtls.SRTPProtectionProfile{
 			"GCM": dtls.SRTP_AEAD_AES_128_GCM, "CM": dtls.SRTP_AES128_CM_HMAC_SHA1_80,
 		} {
-			t.Run(string(mode)+" "+name, func(t *testing.T) { handOver(t, mode, 0, profile) })
+			t.Run(string(mode)+" "+name, func(t *testing.T) {
+				if name != "GCM" {
+					suite.Require(t, suite.Media)
+				}
+				handOver(t, mode, 0, profile)
+			})
 		}
 	}
 }
@@ -29,6 +35,7 @@ func TestHandOver(t *testing.T) {
 // TestHandOverSlowly lets nobody serve for a while in between: what the publishers sent meanwhile is asked for again, and the
 // receivers' sequence of pictures is whole all the same.
 func TestHandOverSlowly(t *testing.T) {
+	suite.Require(t, suite.Media)
 	for _, mode := range []failover.Mode{failover.Planned, failover.Crash} {
 		t.Run(string(mode), func(t *testing.T) { handOver(t, mode, 100*time.Millisecond, dtls.SRTP_AEAD_AES_128_GCM) })
 	}
@@ -93,7 +100,7 @@ func handOver(t *testing.T, mode failover.Mode, silence time.Duration, profile d
 	for i, p := range people {
 		for _, s := range sources {
 			missing := check(t, p.from(people[1-i], s), s, mode, before[i][s], mark[1-i])
-			if s == wire.Microphone && missing > silent {
+			if suite.Selected(suite.Timing) && s == wire.Microphone && missing > silent {
 				t.Errorf("%s: %d packets lost, the hand-over took %s", s, missing, report.Took)
 			}
 		}

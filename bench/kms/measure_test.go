@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
 
 // TestRun measures both engines for a moment: every request was answered, and the figures are there (A12).
@@ -26,10 +26,7 @@ func TestRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = postgres.Close() }()
-	c := Command{Clients: 4, Duration: 300 * time.Millisecond, Suite: "p256", JSON: true, Postgres: postgres.DSN("postgres"), Server: filepath.Join(t.TempDir(), "sotto"), Report: filepath.Join(t.TempDir(), "r.html")}
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", c.Server, "github.com/sotto-edge/sotto/cmd/sotto").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	c := Command{Clients: 4, Duration: 300 * time.Millisecond, Suite: "p256", JSON: true, Postgres: postgres.DSN("postgres"), Server: suite.Binary(t), Report: filepath.Join(t.TempDir(), "r.html")}
 	if err := c.Validate(); err != nil {
 		t.Fatal(err)
 	}

@@ -13,17 +13,8 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
-
-// build makes a program of this module.
-func build(t *testing.T, pkg string) string {
-	t.Helper()
-	binary := filepath.Join(t.TempDir(), filepath.Base(pkg))
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, pkg).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return binary
-}
 
 // figures runs the command and returns its one object.
 func figures(t *testing.T, c Command) map[string]any {
@@ -79,7 +70,10 @@ func page(t *testing.T, name string) {
 
 // The bench runs the real appliance as its child, and finds every packet at every receiver.
 func TestRun(t *testing.T) {
-	binary := build(t, "../../cmd/sotto")
+	if testing.Short() {
+		t.Skip("starts the appliance")
+	}
+	binary := suite.Binary(t)
 	fan := scenario("fan")
 	fan.Receivers, fan.Duration, fan.Report = 5, 2*time.Second, filepath.Join(t.TempDir(), "report.html")
 	fan.Profile = filepath.Join(t.TempDir(), "cpu.pprof")
@@ -96,7 +90,7 @@ func TestRun(t *testing.T) {
 		"two rooms over CM": {command: meeting, fan: 3},
 		"sound":             {command: sound, fan: 2, zero: []string{"server_cpu_ns_per_packet"}}, // less than /proc counts
 	} {
-		if testing.Short() && name != "one publisher" {
+		if !suite.Selected(suite.Tools) && name != "one publisher" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -115,11 +109,9 @@ func TestRun(t *testing.T) {
 
 // Who receives nothing has no latency, and the page says what there is.
 func TestIdle(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the appliance")
-	}
+	suite.Require(t, suite.Tools)
 	c := scenario("idle")
-	c.Receivers, c.Server, c.Report = 3, build(t, "../../cmd/sotto"), filepath.Join(t.TempDir(), "report.html")
+	c.Receivers, c.Server, c.Report = 3, suite.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	if got["packets_sent"].(float64) != 0 || got["latency_samples"].(float64) != 0 {
 		t.Errorf("idle: %v", got)
@@ -129,11 +121,9 @@ func TestIdle(t *testing.T) {
 
 // Joins that overlap each have a share of the server's and one of the client's.
 func TestStorm(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the appliance")
-	}
+	suite.Require(t, suite.Tools)
 	c := scenario("storm")
-	c.Receivers, c.Over, c.Server, c.Report = 6, time.Second, build(t, "../../cmd/sotto"), filepath.Join(t.TempDir(), "report.html")
+	c.Receivers, c.Over, c.Server, c.Report = 6, time.Second, suite.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	join, own := got["join_seconds_p99"].(float64), got["join_server_seconds_p50"].(float64)
 	if own <= 0 || own > join || got["join_client_seconds_p50"].(float64) <= 0 {
@@ -147,11 +137,9 @@ func TestStorm(t *testing.T) {
 
 // Publishers of a process of their own are counted as those of this one.
 func TestApart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the appliance")
-	}
+	suite.Require(t, suite.Tools)
 	c := scenario("large")
-	c.Receivers, c.Server, c.Report = 4, build(t, "../../cmd/sotto"), filepath.Join(t.TempDir(), "report.html")
+	c.Receivers, c.Server, c.Report = 4, suite.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	whole(t, got, 4, "residence_seconds_p99", "server_cpu_ns_per_packet")
 	if got["residence_samples"].(float64) != 0 || got["forwarded_ratio"].(float64) <= 0 {
@@ -162,11 +150,9 @@ func TestApart(t *testing.T) {
 
 // Every receiver is behind its own line, and what came over it is told.
 func TestSimulcast(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the appliance")
-	}
+	suite.Require(t, suite.Tools)
 	c := scenario("simulcast") // whose lines are bad for a third of the time: longer than a busy machine stands still
-	c.Duration, c.Server, c.Report = 10*time.Second, build(t, "../../cmd/sotto"), filepath.Join(t.TempDir(), "report.html")
+	c.Duration, c.Server, c.Report = 10*time.Second, suite.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	all, _ := got["lines"].([]any)
 	if len(all) != len(lines) {
@@ -186,11 +172,9 @@ func TestSimulcast(t *testing.T) {
 
 // Pictures become as large as it takes to load the server, and the time in it is measured then.
 func TestAim(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts the appliance")
-	}
+	suite.Require(t, suite.Tools)
 	c := scenario("residence")
-	c.Publishers, c.Receivers, c.VideoBitrate, c.Server, c.Report = 2, 2, 100_000, build(t, "../../cmd/sotto"), filepath.Join(t.TempDir(), "report.html")
+	c.Publishers, c.Receivers, c.VideoBitrate, c.Server, c.Report = 2, 2, 100_000, suite.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	// A busy machine may have half a core's work with the smallest ones.
 	if rate := got["video_bits_per_second"].(float64); rate < 100_000 {
@@ -204,18 +188,13 @@ func TestAim(t *testing.T) {
 
 // The plain pion SFU is loaded by the same sockets, in both its shapes.
 func TestPion(t *testing.T) {
-	binary := build(t, "../peer")
+	suite.Require(t, suite.Tools)
+	binary := suite.Build(t, "../peer")
 	for _, name := range []string{"bare-pion", "plain-pion"} {
-		if testing.Short() && name != "bare-pion" {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			c := scenario("fan")
 			c.Target, c.Peer, c.Receivers, c.Duration = name, binary, 2, 2*time.Second
 			whole(t, figures(t, c), 2, "residence_seconds_p99")
-			if testing.Short() {
-				return
-			}
 			c = scenario("meeting")
 			c.Target, c.Peer, c.Publishers = name, binary, 3
 			whole(t, figures(t, c), 2, "residence_seconds_p99", "server_cpu_ns_per_packet")
@@ -225,13 +204,11 @@ func TestPion(t *testing.T) {
 
 // Janus is loaded in a network namespace, which only root can make.
 func TestJanus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts Janus")
-	}
+	suite.Require(t, suite.Tools)
 	if err := target.Missing(target.Janus); err != nil {
 		t.Skip(err)
 	}
-	out, err := exec.CommandContext(t.Context(), build(t, "../../cmd/sotto"), "bench", "sfu", "-target", "janus", "-receivers", "2", "-duration", "2s", "-json").Output()
+	out, err := exec.CommandContext(t.Context(), suite.Binary(t), "bench", "sfu", "-target", "janus", "-receivers", "2", "-duration", "2s", "-json").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

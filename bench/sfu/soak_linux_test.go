@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/netem"
 	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -189,9 +190,7 @@ func (x *turmoil) watch(lasts time.Duration) (samples []sample) {
 // themselves and show others in other sizes. However long it takes, the appliance holds no more memory, goroutines and files, and
 // seals no two packets under one index. SOTTO_SOAK gives a time, and with ten minutes and more the load takes 60 % of a core.
 func TestSoakMedia(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes a while; without -short it runs")
-	}
+	suite.Require(t, suite.Soak)
 	lasts := 10 * time.Second
 	if text := os.Getenv("SOTTO_SOAK"); text != "" {
 		var err error
@@ -212,7 +211,7 @@ func TestSoakMedia(t *testing.T) {
 	x := &turmoil{t: t, run: &run{load: l, tell: t.Logf, failed: make(chan error, 1000)}}
 	x.rate.Store(int64(l.bitrate))
 	var err error
-	if x.server, err = target.Start(t.Context(), target.Config{Binary: build(t, "../../cmd/sotto"), People: 4 * l.people()}); err != nil {
+	if x.server, err = target.Start(t.Context(), target.Config{Binary: suite.Binary(t), People: 4 * l.people()}); err != nil {
 		t.Fatal(err)
 	}
 	x.pool = sink.NewPool(sink.SampleEvery)

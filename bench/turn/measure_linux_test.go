@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -17,17 +15,8 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
-
-// build makes the program.
-func build(t *testing.T) string {
-	t.Helper()
-	binary := filepath.Join(t.TempDir(), "sotto")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "github.com/sotto-edge/sotto/cmd/sotto").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return binary
-}
 
 // whole checks what holds however busy the machine is: every packet came, in order and as it was, and the figures are there.
 func whole(t *testing.T, c Command) {
@@ -80,9 +69,12 @@ func TestRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
-	binary := build(t)
+	binary := suite.Binary(t)
 	for _, loopback := range []bool{false, true} {
 		t.Run(fmt.Sprintf("loopback=%t", loopback), func(t *testing.T) {
+			if !loopback {
+				suite.Require(t, suite.Tools)
+			}
 			if !loopback && netns.Possible() != nil {
 				t.Skip(netns.Possible())
 			}
@@ -91,7 +83,7 @@ func TestRun(t *testing.T) {
 			if loopback {
 				c.Orders = []string{Bursts}
 			}
-			if Missing(Coturn) == nil {
+			if suite.Selected(suite.Tools) && Missing(Coturn) == nil {
 				c.Beside = Coturn
 			}
 			whole(t, c)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
 
 // What a killed process has acknowledged is there, what it has not is there whole or not at all, and the repetition of the
@@ -19,7 +20,7 @@ func TestKilledWhileWriting(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		database := e.Fresh(t)
 		rounds := 6
-		if testing.Short() {
+		if !suite.Selected(suite.Storage) {
 			rounds = 2
 		}
 		for round := range rounds {
@@ -212,7 +213,7 @@ func TestPatience(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "gave up after") || strings.Contains(err.Error(), "sesame") {
 		t.Errorf("nobody there: %v; want how long it tried, and no password", err)
 	}
-	if d := time.Since(begin); d < 300*time.Millisecond || d > 20*time.Second {
+	if d := time.Since(begin); d < 300*time.Millisecond || suite.Selected(suite.Timing) && d > 20*time.Second {
 		t.Errorf("gave up after %v of 300ms", d)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)

@@ -3,6 +3,7 @@ package tap_test
 import (
 	"bytes"
 	"encoding/binary"
+	"reflect"
 	"runtime"
 	"testing"
 
@@ -24,8 +25,8 @@ func TestRing(t *testing.T) {
 		if !r.Put(&want) || !r.Take(&got) {
 			t.Fatalf("record %d does not come through", i)
 		}
-		if d := cmp.Diff(want, got); d != "" {
-			t.Fatal(d)
+		if !reflect.DeepEqual(want, got) { // cmp is slow on long byte slices
+			t.Fatal(cmp.Diff(want, got))
 		}
 	}
 	if r.Take(&got) {
