@@ -1,14 +1,13 @@
-// What somebody behind a bad line sees and hears. Ann, with a simulcast camera, reaches the server directly; Bob's media, both ways,
-// passes a proxy (bench/netem) that loses and queues packets by a timeline and a seed. Measured at Bob: when each picture was shown
-// and how large it was, and whether Ann's tone was heard. Cleo sees the same on a good line, to tell the line from the machine.
+// Video and audio quality on an impaired link. Ann publishes a simulcast camera directly to the server. Bob's media passes, in both
+// directions, through a proxy (bench/netem) that drops and queues packets according to a script and a seed. Bob's page records the time
+// and size of each video frame and whether Ann's tone is audible. Cleo, the control, receives the same media on a clean link.
 //
-//     node run.mjs impairment.test.mjs                one run that holds of each scenario (the next seed if one does not, three at most;
-//                                                     if even Cleo has longer gaps in all of them, only that the meeting goes on)
-//     SOTTO_RUNS=10 node run.mjs impairment.test.mjs  ten runs of each, of which nine must hold, for the record
+//     node run.mjs impairment.test.mjs               ten runs of each scenario
+//     SOTTO_RUNS=2 node run.mjs impairment.test.mjs  two runs of each
 //
-// Every run is in out/impairment-*.html, with charts. A gap between pictures is charged to the line only as far as it is longer than
-// one that Cleo has at the same time, and than a pause of Ann's camera or of Bob's page at that time: those are a busy machine's. The
-// report shows both.
+// A scenario passes if at least 90 % of its runs meet its criteria. No run is repeated or discarded, so the machine must be idle. A gap
+// between frames is reduced by any simultaneous gap at Cleo and by pauses of Ann's camera or Bob's page. The reports in
+// out/impairment-*.html show the gaps with and without that correction.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,7 +18,8 @@ import { chromium, link, pausesOf, pauseWithin, root, Server, until } from './la
 
 const address = '198.18.0.1' // as run.mjs makes it
 const out = join(root, 'web/e2e/out')
-const runs = Number(process.env.SOTTO_RUNS ?? 0)
+const runs = Number(process.env.SOTTO_RUNS ?? 10)
+assert.ok(Number.isInteger(runs) && runs > 0, 'SOTTO_RUNS must be a positive integer')
 const fps = 24
 const tone = 523
 const lead = 4 // seconds of a good line before
@@ -28,7 +28,7 @@ const near = 'both delay=20ms' // the good line, where a scenario has no other
 const scenarios = [
   {
     // The server must estimate bandwidth and choose layers for this one.
-    name: 'bottleneck', title: 'a bottleneck of 300 kbit/s comes and goes', onlyForTheRecord: true,
+    name: 'bottleneck', title: 'a bottleneck of 300 kbit/s comes and goes', lossless: true,
     line: 'down delay=20ms rate=300k queue=300ms', lasts: 15, tail: 12, freeze: 300,
     judge(m) {
       const down = m.sizes.find((s) => s.at >= lead && s.width < m.full)
@@ -44,8 +44,7 @@ const scenarios = [
     },
   },
   {
-    // For the record no freeze may be longer than 200 ms; the suite, which must pass on a busy machine, sees that it stays near that.
-    name: 'loss', title: '5 % loss', line: 'both delay=20ms loss=5%', lasts: runs ? 20 : 12, tail: 2, freeze: runs ? 200 : 400,
+    name: 'loss', title: '5 % loss', line: 'both delay=20ms loss=5%', lasts: 20, tail: 2, freeze: 200,
     judge(m) {
       const worst = m.worst(lead, lead + this.lasts)
       return {
@@ -123,37 +122,29 @@ after(async () => {
 })
 
 for (const s of scenarios) {
-  const skip = s.onlyForTheRecord && !runs ? 'only with SOTTO_RUNS' : false
-  test(s.title, { skip, timeout: 60_000 + (runs || 3) * 75_000 }, async () => {
+  test(s.title, { timeout: 60_000 + runs * 75_000 }, async () => {
     const done = []
-    for (let i = 0; i < (runs || 3); i++) {
+    for (let i = 0; i < runs; i++) {
       const seed = 1000 + i
       const m = await measure(s, seed)
       const verdict = s.judge(m)
       done.push({ seed, m, ...verdict })
       // Whatever the machine: the line was as bad as was asked, and the meeting went on.
       // A bottleneck that is respected loses nothing: that it was there is seen by the pictures that it has no room for.
-      if (!s.onlyForTheRecord) {
+      if (!s.lossless) {
         assert.ok(m.lost.down.slice(1).some((n) => n > 0), 'nothing was lost')
         assert.ok(m.heard(lead, lead + s.lasts) >= 0.5, 'the tone is gone')
         assert.ok(m.rate(lead, lead + s.lasts) > m.rate(0, lead) / 4, 'the picture stands still')
       }
       console.log(`${s.name}, seed ${seed}: ${verdict.held ? 'held' : 'did not hold'}; ${Object.entries(verdict.figures).map((f) => f.join(': ')).join('; ')}; ` +
         `before: longest freeze ${millis(m.worst(0, lead))}; as shown, with the machine's share: ${millis(m.shown)}; Cleo's longest gap: ${millis(m.control)}`)
-      if (!runs && verdict.held) break
     }
     const held = done.filter((d) => d.held).length
     const busy = done.filter((d) => d.m.control > s.freeze).length
-    if (busy) console.log(`${s.name}: the machine was too busy in ${busy} of ${done.length} runs to say more than that: Cleo, on a good line, had gaps over ${s.freeze} ms`)
     write(s, done, held)
-    if (runs) {
-      console.log(`${s.name}: ${held} of ${runs} held`)
-      assert.ok(held >= Math.ceil(0.9 * runs), `${held} of ${runs} held`)
-    } else if (busy < done.length) {
-      assert.ok(held > 0, `none of ${done.length} held`)
-    } else if (held === 0) {
-      console.log(`${s.name}: no judgement on how long pictures may stand still`)
-    }
+    const summary = `${s.name}: ${held} of ${runs} runs met the criteria; the control had gaps over ${s.freeze} ms in ${busy}`
+    console.log(summary)
+    assert.ok(held >= Math.ceil(0.9 * runs), summary)
   })
 }
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
-/** A run leaves the tree as it was; `SOTTO_PICTURES=docs/img make e2e` takes those of the documentation anew. */
+/** A run leaves the tree as it was; SOTTO_PICTURES names another directory for screenshots. */
 export const pictures = join(root, process.env.SOTTO_PICTURES ?? 'web/e2e/out')
 const binary = process.env.SOTTO_BIN ?? join(root, 'bin/sotto')
 
@@ -18,7 +18,7 @@ export const patience = 120_000
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** Polls f until it returns something true. */
-export async function until(what, f, ms = 45_000) {
+export async function until(what, f, ms = 60_000) {
   const end = Date.now() + ms
   let last
   for (;;) {

@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pausesOf, pauseWithin, pictures, Server, until } from './lab.mjs'
+import { selected } from './suites.mjs'
 
 const server = new Server()
 let cr
@@ -97,7 +98,7 @@ test('a small tile gets the lowest layer, and nobody encodes more', { timeout: 2
   for (const p of [ann, cleo]) await until(`${p.name} sends the lowest layer alone`, async () => (await sends(p)) === 'q')
 })
 
-test('a pinned tile gets the highest layer, without a frozen picture', { timeout: 240_000 }, async () => {
+test('a pinned tile gets the highest layer', { timeout: 240_000 }, async () => {
   await ben.page.setViewportSize(large)
   for (const p of [ann, cleo]) {
     await watch(p)
@@ -106,7 +107,7 @@ test('a pinned tile gets the highest layer, without a frozen picture', { timeout
     await ben.page.click(`.tile[data-participant="${id}"] .tile-pin`)
     await until(`${p.name} comes large`, async () => (await width(p.name)) === 960)
     const longest = await frozen(p)
-    assert.ok(longest < 1000, `${p.name}: ${Math.round(longest)} ms without a picture`)
+    if (selected('timing')) assert.ok(longest < 1000, `${p.name}: ${Math.round(longest)} ms without a picture`)
     await until(`${p.name} sends every layer`, async () => (await sends(p)) === 'fhq')
     await ben.page.mouse.move(5, 5)
     await ben.page.screenshot({ path: join(pictures, `pinned-${p.name.toLowerCase()}.png`) })

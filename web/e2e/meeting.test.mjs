@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
+import { selected, unless } from './suites.mjs'
 
 const server = new Server()
 let cr
@@ -14,8 +15,9 @@ let ben // Chromium
 let cleo // Firefox
 const everybody = () => [ann, ben, cleo]
 const others = (p) => everybody().filter((o) => o !== p)
-/** A picture for the documentation, once what came and went is no longer announced. */
+/** Takes a screenshot once the notices have expired. The gate takes none. */
 async function shot(p, name) {
+  if (selected('gate')) return
   await until(`${p.name} has read the notices`, () => p.do(() => window.sotto.state.notices.length === 0))
   await p.page.screenshot({ path: join(pictures, name) })
 }
@@ -65,7 +67,7 @@ test('two Chromium and a Firefox see each other move and hear each other', { tim
 })
 
 // In Chromium frames go to the worker as streams, which screens.test.mjs looks at; here one by one.
-test('what is behind somebody is blurred in Firefox, too (C11)', { timeout: 90_000 }, async () => {
+test('what is behind somebody is blurred in Firefox, too (C11)', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   await cleo.do(() => { // that the machine is busy with three browsers is no reason to end it
     const listen = Worker.prototype.addEventListener
     Worker.prototype.addEventListener = function (type, hear) { listen.call(this, type, (e) => e.data === 'slow' || hear(e)) }
@@ -86,7 +88,7 @@ test('every session is under AES-GCM', { timeout: 60_000 }, async () => {
 })
 
 // Chromium names the codec inside the redundancy in its statistics, so the server is asked.
-test('sound comes with redundancy from Chromium, and goes without to those who lose nothing', { timeout: 150_000 }, async () => {
+test('sound comes with redundancy from Chromium, and goes without to those who lose nothing', { skip: unless('browsers'), timeout: 150_000 }, async () => {
   const counts = async () => ({ came: await server.metric('sotto_sfu_forward_redundant_total'), plain: await server.metric('sotto_sfu_forward_unpacked_total') })
   // Two who send it, to two others each, of whom Chromium would take it as it is, and does for half a minute after it has lost some.
   // A few packets are between the two questions.
@@ -104,7 +106,7 @@ test('sound comes with redundancy from Chromium, and goes without to those who l
   }
 })
 
-test('three simulcast layers come from both browsers', { timeout: 90_000 }, async () => {
+test('three simulcast layers come from both browsers', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   for (const p of everybody()) {
     await until(`three layers of ${p.name}`, async () => {
       const camera = (await server.people(room))[p.name].tracks.find((t) => t.source === 'camera')
@@ -217,7 +219,7 @@ test('a change of network restarts ICE and media goes on', { timeout: 120_000 },
   }
 })
 
-test('a narrow screen, in Japanese', { timeout: 90_000 }, async () => {
+test('a narrow screen, in Japanese', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   const phone = await cr.person('Dora', `${server.url}/m/${room}?name=Dora&autojoin=1&lang=ja`, {
     tone: 330, hue: 300, viewport: { width: 390, height: 780 }, scheme: 'light',
   })

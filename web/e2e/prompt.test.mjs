@@ -1,7 +1,7 @@
-// What has to be there at once, in a meeting of seven: five members of package client, who speak when they are told to, and two
-// Chromium pages. And what strangers do to it: names that are traps, and floods of everything that everybody hears of.
+// A meeting of seven: five Go clients that speak on command, and two Chromium pages. It tests the active speaker, screen sharing, hostile
+// display names and floods of events.
 //
-// Times are those of the best of some tries: a busy machine makes one late, and a slow page all of them.
+// The gate checks behaviour only. The timing suite repeats each action 20 times and requires the 90th percentile to be under a second.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,9 +10,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { after, before, test } from 'node:test'
 import { chromium, link, root, Server, until } from './lab.mjs'
+import { selected } from './suites.mjs'
 
 const second = 1000
-const tries = 5 // up to four times as many, where all were late
+const rounds = selected('timing') ? 20 : 2
 const evil = '<img src=x onerror=alert(1)>'
 const names = ['Ada', evil, 'W'.repeat(64), '\u05d0\u05d1\u05d2 (you)', '鈴木 一郎']
 
@@ -66,7 +67,13 @@ after(async () => {
   rmSync(scratch, { recursive: true })
 })
 
-const late = (took) => Math.min(...took) >= second
+/** In the timing suite, prints the samples and requires their 90th percentile to be under a second. */
+function assertLatency(what, samples) {
+  if (!selected('timing')) return
+  const p90 = samples.toSorted((a, b) => a - b)[Math.ceil(0.9 * samples.length) - 1]
+  console.log(`${what}: p90 ${Math.round(p90)} ms of ${samples.map(Math.round).join(', ')} ms`)
+  assert.ok(p90 < second, `${what}: p90 is ${p90} ms`)
+}
 
 /** Where everybody stands on the stage. */
 const places = (p) => p.do(() => Object.fromEntries([...document.querySelectorAll('.tile:not(.large)')].map((t) => [
@@ -74,12 +81,12 @@ const places = (p) => p.do(() => Object.fromEntries([...document.querySelectorAl
 
 const idOf = (p, name) => p.do((name) => window.sotto.roster.find((one) => one.name === name).id, name)
 
-test('who speaks is large within a second, and nobody else moves for it (C11)', { timeout: 120_000 }, async () => {
+test('the active speaker gets the large tile, and no other tile moves (C11)', { timeout: 120_000 }, async () => {
   await ann.do(() => window.sotto.look({ layout: 'sidebar', self: 'tile' }))
   const took = []
   let large = ''
   let before = {}
-  for (let i = 0; i <= tries || (i <= 4 * tries && late(took.slice(1))); i++) {
+  for (let i = 0; i <= rounds; i++) {
     const speaker = await idOf(ann, names[i % names.length])
     const seen = ann.meets(`.tile.large[data-participant="${speaker}"]`)
     const from = Date.now()
@@ -93,16 +100,15 @@ test('who speaks is large within a second, and nobody else moves for it (C11)', 
     [large, before] = [speaker, now]
   }
   took.shift() // the first of all is large while nobody has spoken
-  console.log(`speaker large after ${took.join(', ')} ms`)
-  assert.ok(!late(took), `${took} ms`)
+  assertLatency('speaker change', took)
   await members.tell('speak -1')
   await ann.do(() => window.sotto.look({ layout: 'auto', self: 'auto' }))
 })
 
-test('a shared screen is seen within a second (C11)', { timeout: 120_000 }, async () => {
+test('a shared screen is shown and removed (C11)', { timeout: 120_000 }, async () => {
   const id = await idOf(ann, 'Ben')
   const took = []
-  for (let i = 0; i < tries || (i < 4 * tries && late(took)); i++) {
+  for (let i = 0; i < rounds; i++) {
     const seen = ann.meets(`.tile.live[data-participant="${id}"][data-kind=screen]`)
     const from = Date.now()
     await ben.do(() => window.sotto.screen(true))
@@ -110,8 +116,7 @@ test('a shared screen is seen within a second (C11)', { timeout: 120_000 }, asyn
     await ben.do(() => window.sotto.screen(false))
     await until('it is gone', () => ann.do(() => !document.querySelector('[data-kind=screen]')))
   }
-  console.log(`screen seen after ${took.join(', ')} ms`)
-  assert.ok(!late(took), `${took} ms`)
+  assertLatency('screen share', took)
 })
 
 test('traps for names and floods of everything: all is shown as written, bounded, and a host ends it (C11)', { timeout: 180_000 }, async () => {
@@ -126,13 +131,13 @@ test('traps for names and floods of everything: all is shown as written, bounded
   assert.ok(chat >= 12 && notices <= 4 && reactions <= 40 && images === 0, JSON.stringify({ chat, notices, images, reactions }))
   const flooder = await idOf(ann, 'Flood 11')
   const lags = []
-  while (lags.length < tries) {
+  while (lags.length < rounds) {
     lags.push(await ann.do(() => new Promise((resolve) => {
       const from = performance.now()
       setTimeout(() => resolve(performance.now() - from), 0)
     })))
   }
-  assert.ok(!late(lags), `the page answers after ${lags} ms`)
+  assertLatency('event loop lag', lags)
   await ann.do((id) => window.sotto.remove(id), flooder)
   for (const p of [ann, ben]) await until('the flooder is gone', async () => !(await p.names()).includes('Flood 11'))
   await until('Ann is still in', async () => (await ann.state()).media === 'connected')

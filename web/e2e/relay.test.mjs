@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, root, Server, until } from './lab.mjs'
+import { unless } from './suites.mjs'
 
 const address = '198.18.9.1' // the server's
 const host = 'sotto.test' // Firefox speaks TLS to a relay only by name
@@ -126,7 +127,8 @@ for (const [title, name, config, names, open, want] of [
   ['two Chromium and a Firefox meet through the port of HTTPS alone, by the relay', host, relay, ['Ann', 'Ben', 'Cleo'], [['tcp', 8443]], /^relay tls to 8443$/],
   ['two Chromium and a Firefox meet through the port of HTTPS alone, by ICE over TCP', host, '', ['Ann', 'Ben', 'Cleo'], [['tcp', 8443]], /^(host|prflx) tcp to 8443$/],
 ]) {
-  test(title, { timeout: 180_000 }, async () => {
+  // The gate runs the case that takes the most components: TURN over TLS on the HTTPS port.
+  test(title, { skip: config !== relay && unless('browsers'), timeout: 180_000 }, async () => {
     firewall(far, ...open)
     await serve(name, config)
     const who = people.filter((p) => names.includes(p.name))

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test'
 import { root, until } from './lab.mjs'
 import { address, theatre } from './scene.mjs'
 import { ada, open, people, shots, sizes } from './shots.mjs'
+import { selected } from './suites.mjs'
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 const rules = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']
@@ -71,6 +72,9 @@ function misplaced() {
   return [...new Set(found)]
 }
 
+// The gate checks every screen in the size with the least room for text; the suite "screens" checks all sizes.
+const checkedSizes = Object.entries(sizes).filter(([size]) => selected('screens') || size === 'tall')
+
 for (const name of Object.keys(shots)) {
   test(`the screen "${name}": nothing is cut off, covered or closed to anybody`, { timeout: 120_000 }, async () => {
     const page = await open(stage, name)
@@ -78,7 +82,7 @@ for (const name of Object.keys(shots)) {
     const look = async (what) => found.push(...(await page.evaluate(misplaced)).map((f) => `${what}: ${f}`))
     const check = async (what) => found.push(...(await barriers(page)).map((f) => `${what}: ${f}`))
     const opens = shots[name].act && /click/.test(String(shots[name].act)) && !['refused', 'knocking'].includes(name) // a menu, which a new size closes
-    for (const [size, [width, height]] of Object.entries(sizes)) {
+    for (const [size, [width, height]] of checkedSizes) {
       if (opens) await page.keyboard.press('Escape')
       await page.setViewportSize({ width, height })
       for (const language of ['en', 'ja']) {

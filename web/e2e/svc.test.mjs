@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pausesOf, pauseWithin, Server, until } from './lab.mjs'
+import { selected } from './suites.mjs'
 
 const server = new Server()
 const fps = 20
@@ -98,14 +99,14 @@ function judge(name, steps, seen, other, draws) {
     const ahead = (frames[i].ts - frames[i - 1].ts) | 0
     assert.ok(ahead >= 0, `${name}: the timestamp of picture ${i} goes back by ${-ahead}: ${JSON.stringify(frames.slice(i - 2, i + 2))}`)
   }
-  for (const s of stats) {
+  for (const s of selected('timing') ? stats : []) {
     const later = stats.find((x) => x.at >= s.at + 1500 && draws.filter((at) => at > s.at && at < x.at - 500).length >= fps / 2)
     assert.ok(!later || later.framesDecoded > s.framesDecoded, `${name}: nothing is decoded from ${s.at} to ${later?.at}`)
   }
   const [a, b] = [stats[0], stats.at(-1)]
   const grown = Object.fromEntries(Object.keys(a).map((k) => [k, b[k] - a[k]]))
   assert.ok(grown.pliCount <= 2, `${name}: asked for ${grown.pliCount} key frames`)
-  assert.ok(grown.framesDecoded >= draws.length / 2, `${name}: decodes ${grown.framesDecoded} of ${draws.length} pictures`)
+  if (selected('timing')) assert.ok(grown.framesDecoded >= draws.length / 2, `${name}: decodes ${grown.framesDecoded} of ${draws.length} pictures`)
   return { down, up, took: steps.map((s) => s.there - s.asked), ...grown, frames: frames.length }
 }
 
@@ -157,6 +158,7 @@ for (const { codec, streams, spatial, temporal } of [
       const f = judge(p.name, steps[i], seen[i], seen[1 - i], draws)
       console.log(`${codec} to ${p.name}: gaps at switches down ${list(f.down)} ms, up ${list(f.up)} ms; took ${list(f.took)} ms; decoded ${f.framesDecoded} of ${draws.length}, ` +
         `key frames ${f.keyFramesDecoded}, PLIs ${f.pliCount}, NACKs ${f.nackCount}, lost ${f.packetsLost}, freezes ${f.freezeCount}`)
+      if (!selected('timing')) continue
       for (const way of ['down', 'up']) assert.ok(Math.max(...f[way]) <= freeze, `${p.name}: a picture stood still for ${list(f[way])} ms at switches ${way}`)
     }
     await Promise.all([ann, bob, cleo].map((p) => p.close()))

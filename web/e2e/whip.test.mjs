@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
+import { unless } from './suites.mjs'
 
 const server = new Server()
 let cr
@@ -201,7 +202,7 @@ test('a wrong token is refused', { timeout: 60_000 }, async () => {
   await eve.close()
 })
 
-test('layers from Chromium come apart, and who watches is switched', { timeout: 240_000 }, async () => {
+test('layers from Chromium come apart, and who watches is switched', { skip: unless('browsers'), timeout: 240_000 }, async () => {
   const got = await ann.do(whip.publish, { path: `/whip/${meeting.room}?name=Layers`, token: meeting.hostToken, rids: ['q', 'h', 'f'] })
   assert.equal(got.status, 201, got.body)
   const layers = async () => {
@@ -224,7 +225,7 @@ test('layers from Chromium come apart, and who watches is switched', { timeout: 
 })
 
 // How the page looks on other screens, screens.test.mjs says.
-test('who comes to watch late sees the best picture, too', { timeout: 120_000 }, async () => {
+test('who comes to watch late sees the best picture, too', { skip: unless('browsers'), timeout: 120_000 }, async () => {
   const p = await cr.person('Gus', watchLink(), { viewport: { width: 1280, height: 800 }, scheme: 'dark' })
   await until('the best', async () => (await p.do(look.picture)).width === 960)
   await p.page.mouse.move(640, 200) // the buttons show
@@ -235,7 +236,7 @@ test('who comes to watch late sees the best picture, too', { timeout: 120_000 },
 
 // simple-whip-client of Debian 12: webrtcbin of GStreamer makes the offer, libnice speaks ICE. As it comes it ends itself at once, because
 // its HTTP library and the other version of it that libnice pulls in for UPnP do not bear each other: a UPnP that does nothing stands in.
-test('GStreamer publishes, and browsers watch', { timeout: 120_000 }, async () => {
+test('GStreamer publishes, and browsers watch', { skip: unless('browsers'), timeout: 120_000 }, async () => {
   const dir = mkdtempSync(join(tmpdir(), 'sotto-upnp-'))
   const source = ['thread_new', 'add_port', 'remove_port_local', 'get_type'].map((f) => `void *gupnp_simple_igd_${f}(void) { return 0; }`).join('\n')
   const compiled = spawnSync('gcc', ['-shared', '-fPIC', '-x', 'c', '-', '-o', join(dir, 'libgupnp-igd-1.0.so.4')], { input: source, encoding: 'utf8' })
@@ -263,7 +264,7 @@ test('GStreamer publishes, and browsers watch', { timeout: 120_000 }, async () =
   }
 })
 
-test('a lost path is found again, and the page says what it does', { timeout: 90_000 }, async () => {
+test('a lost path is found again, and the page says what it does', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   const rule = (verb) => {
     const run = spawnSync('iptables', [verb, 'INPUT', '-p', 'udp', '-j', 'DROP'], { encoding: 'utf8' })
     assert.equal(run.status, 0, run.stderr)
@@ -282,7 +283,7 @@ test('a lost path is found again, and the page says what it does', { timeout: 90
   }
 })
 
-test('the server is away for a while, and the page finds it again', { timeout: 120_000 }, async () => {
+test('the server is away for a while, and the page finds it again', { skip: unless('browsers'), timeout: 120_000 }, async () => {
   await server.kill()
   for (const p of watchers) await until(`${p.name} reads that the server is away`, async () => /Cannot reach/.test(await p.do(look.words)))
   await server.start()
@@ -320,7 +321,7 @@ test('a host sees that it is watched, and ends it', { timeout: 90_000 }, async (
   await Promise.all([hal.close(), late.close()])
 })
 
-test('where the browser keeps the sound off, one touch turns it on', { timeout: 180_000 }, async () => {
+test('where the browser keeps the sound off, one touch turns it on', { skip: unless('browsers'), timeout: 180_000 }, async () => {
   await ff.close()
   ff = undefined
   const silent = await chromium({ silent: true })

@@ -1,0 +1,37 @@
+// The suites of the browser tests. Every *.test.mjs file belongs to at least one. A file in several suites can reserve a test for one of
+// them with the option `skip: unless('name')`, and widen a matrix or guard an assertion with `selected('name')`.
+
+/** Files by suite, longest first. scripts/suite.sh reads the suite names from this table. */
+export const suites = {
+  // make test
+  gate: [
+    'meeting.test.mjs',
+    'screens.test.mjs',
+    'account.test.mjs',
+    'whip.test.mjs',
+    'layers.test.mjs',
+    'relay.test.mjs',
+    'recording.test.mjs',
+    'prompt.test.mjs',
+    'rooms.test.mjs',
+    'sdk.test.mjs',
+    'data.test.mjs',
+  ],
+  // make acceptance
+  browsers: ['whip.test.mjs', 'meeting.test.mjs', 'relay.test.mjs', 'handover.test.mjs'],
+  codecs: ['svc.test.mjs', 'codecs.test.mjs'],
+  screens: ['screens.test.mjs'],
+  // make bench
+  timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'cpu.test.mjs'],
+}
+
+/** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */
+export const exclusive = ['meeting.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs']
+
+/** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
+export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')
+
+export const selected = (name) => selection.includes(name)
+
+/** The value of a test's `skip` option that runs the test only in the named suite. */
+export const unless = (name) => !selected(name) && `runs with SOTTO_SUITE=${name}`
