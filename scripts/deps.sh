@@ -1,40 +1,42 @@
 #!/usr/bin/env bash
-# What the tests need beside Go: the one list. Quick when all of it is there.
-# `make run`, `make build` and `make check` need none of it. With `compare`:
-# what `make compare` needs, which no test does; with `soak`: what `make soak`
-# needs besides.
+# Usage: deps.sh [compare | soak]
+#
+# Installs the apt and npm packages that the tests need, and returns quickly if
+# they are present. `make run`, `make build` and `make check` need none of them.
+# `compare` installs the servers for `make compare` instead; `soak` adds the
+# packages for `make soak`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 apt_packages=(
-  gcc libc6-dev       # the race detector
-  chromium            # first browser engine
-  chromium-headless-shell # the same without windows: what looks at a hundred pages takes a fifth of the CPU
-  firefox-esr         # second browser engine
-  fonts-noto-cjk      # the Japanese side of the screenshots
-  iproute2 iptables   # namespaces, veth, loss
-  tshark              # captures
-  clang-19 llvm-19    # the kernel's programs (make generate)
-  libbpf-dev          # their headers
-  ffmpeg              # encodes for, and opens, recordings
-  postgresql          # the other engine of the store; tests start servers of their own
-  libnss3-tools       # tells a Firefox of an authority
-  softhsm2            # a hardware module in software, for the KMS
-  coturn              # its client speaks to our server; its server is what the bench is tried on, too
-  nginx               # reverse proxy in front of the appliance
-  simple-whip-client  # publishes over WHIP, on GStreamer
+  gcc libc6-dev           # race detector
+  chromium                # browser tests
+  chromium-headless-shell # the same engine without browser UI, at a fraction of the CPU time per page
+  firefox-esr             # second browser engine
+  fonts-noto-cjk          # Japanese text in screenshots
+  iproute2 iptables       # network namespaces, veth, firewalls
+  tshark                  # packet captures
+  clang-19 llvm-19        # eBPF programs (make generate)
+  libbpf-dev              # eBPF headers
+  ffmpeg                  # encodes test media and checks recordings
+  postgresql              # second database engine; tests start their own servers
+  libnss3-tools           # adds a certificate authority to a Firefox profile
+  softhsm2                # software HSM for the key service
+  coturn                  # TURN client for interoperability tests, server for the benchmark's tests
+  nginx                   # reverse proxy in front of the appliance
+  simple-whip-client      # GStreamer WHIP publisher
 )
 
 if [ "${1:-}" = compare ]; then
   apt_packages=(
-    janus      # a peer
-    coturn     # another
-    iproute2   # its network namespace
+    janus      # SFU for comparison
+    coturn     # TURN server for comparison
+    iproute2   # network namespaces
   )
 fi
 
 if [ "${1:-}" = soak ]; then
-  apt_packages+=(patroni etcd-server) # PostgreSQL that fails over by itself
+  apt_packages+=(patroni etcd-server) # automatic PostgreSQL failover
 fi
 
 installed() { [ "$(dpkg-query -W -f='${Status}' "$1" 2>/dev/null)" = "install ok installed" ]; }
@@ -43,7 +45,7 @@ missing=()
 for p in "${apt_packages[@]}"; do
   installed "$p" || missing+=("$p")
 done
-# Node comes from the distribution or from elsewhere; only its absence counts.
+# Any installation of Node.js is accepted, not only the apt package.
 if [ "${1:-}" != compare ]; then
   command -v node >/dev/null || missing+=(nodejs)
   command -v npm >/dev/null || missing+=(npm)
@@ -56,9 +58,9 @@ if [ ${#missing[@]} -gt 0 ]; then
     exit 1
   fi
   export DEBIAN_FRONTEND=noninteractive
-  made=() # to be removed again
+  made=() # temporary files
   trap 'rm -f "${made[@]}"' EXIT
-  # The package would make a database and start it as a service. Who has one of their own keeps it.
+  # Keep the package from creating a database cluster and starting it as a service.
   quiet=/etc/postgresql-common/createcluster.d/sotto-tests.conf
   if [[ " ${missing[*]} " == *" postgresql "* && ! -e $quiet ]]; then
     mkdir -p "${quiet%/*}"
@@ -66,7 +68,7 @@ if [ ${#missing[@]} -gt 0 ]; then
     made+=("$quiet")
   fi
   apt-get -o DPkg::Lock::Timeout=500 update -q
-  # No package starts what it brings (Debian policy §9.3.3.2): coturn would.
+  # Keep packages such as coturn from starting their services (Debian policy §9.3.3.2).
   if [ ! -e /usr/sbin/policy-rc.d ]; then
     made+=(/usr/sbin/policy-rc.d)
     printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
@@ -85,7 +87,7 @@ if [ "$major" -lt 20 ]; then
   exit 1
 fi
 
-# npm ci only when the lock has changed since the last one.
+# Run npm ci only if the lock file has changed since the last installation.
 for dir in web web/e2e; do
   [ -f "$dir/package-lock.json" ] || continue
   stamp=$dir/node_modules/.sotto-lock
@@ -95,4 +97,4 @@ for dir in web web/e2e; do
     cp "$dir/package-lock.json" "$stamp"
   fi
 done
-echo "deps: all there"
+echo "deps: all installed"

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# fuzz.sh each DURATION: every FuzzXxx of the module for DURATION.
-# fuzz.sh all SECONDS:   the same, sharing SECONDS among them (1 to 5 s each).
-# One instrumented test binary a package; crashers go to testdata/fuzz there.
+# Usage: fuzz.sh DURATION
+#
+# Runs every fuzz target of the module for DURATION, with one instrumented test
+# binary per package. A failing input is written to the package's testdata/fuzz;
+# once committed, it runs as a plain test in `make test`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-mode=$1 budget=$2
+time=$1
 
 mapfile -t targets < <(find . \( -name node_modules -o -name .git -o -name .tools \) -prune -o -name '*_test.go' -print0 |
   xargs -0 -r grep -HoE '^func Fuzz[A-Za-z0-9_]*\(' | sed -E 's|^(.*)/[^/]+:func ([A-Za-z0-9_]+)\($|\1 \2|' | sort -u)
@@ -12,16 +14,6 @@ if [ ${#targets[@]} -eq 0 ]; then
   echo "fuzz: no targets"
   exit 0
 fi
-
-case $mode in
-  each) time=$budget ;;
-  all)
-    seconds=$((budget / ${#targets[@]}))
-    [ "$seconds" -gt 5 ] && seconds=5
-    [ "$seconds" -lt 1 ] && seconds=1
-    time=${seconds}s ;;
-  *) echo "fuzz: unknown mode $mode" >&2; exit 2 ;;
-esac
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -39,8 +31,8 @@ for target in "${targets[@]}"; do
       -test.fuzzminimizetime=5s -test.fuzzcachedir="$cache/$dir" -test.timeout=0) >"$work/out" 2>&1; then
     grep -oE 'execs: [0-9]+' "$work/out" | tail -n 1 || echo ok
   elif grep -q 'context deadline exceeded' "$work/out" && ! grep -q 'Failing input' "$work/out"; then
-    # The engine reports its own deadline as a failure when a worker is late
-    #; without a failing input nothing was found.
+    # The engine reports its own deadline as a failure when a worker is late.
+    # Without a failing input, that is not a finding.
     echo "ok (worker late at the deadline)"
   else
     echo FAILED

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# unchanged.sh DIR COMMAND…: runs COMMAND and fails when it changed a file
-# below DIR. Compares contents before and after, so it works in a tree with
-# uncommitted work; what COMMAND wrote stays, ready to be committed.
+# Usage: unchanged.sh DIR COMMAND...
+#
+# Runs COMMAND and fails if it changed a file below DIR. It compares file
+# contents before and after, so it works in a tree with uncommitted changes.
+# The files that COMMAND wrote stay in place, ready to be committed.
 set -euo pipefail
 dir=$1
 shift
@@ -14,7 +16,7 @@ state() {
 before=$(state)
 "$@"
 if ! difference=$(diff <(echo "$before") <(state)); then
-  echo "these files were not what \`$*\` makes; commit what it made:" >&2
+  echo "\`$*\` changed these files; commit the new versions:" >&2
   echo "$difference" | awk '/^[<>]/ {print "  " $3}' | sort -u >&2
   exit 1
 fi
