@@ -35,7 +35,7 @@ func (s *Server) handle(ctx context.Context, who wire.Caller, r *wire.Request) *
 func (s *Server) admit(ctx context.Context, who wire.Caller) error {
 	if s.parts.Gate.Admit(ctx, who) != nil {
 		s.parts.Journal.Refused(ctx, who, CauseGate)
-		return strange()
+		return errUnauthenticated()
 	}
 	return nil
 }

@@ -1,24 +1,30 @@
-// Package kms serves keys: it opens channels, finds out who is at the other end, and hands each request to whom it concerns.
+// Package kms implements the key management service (KMS) protocol server: it authenticates
+// secure-channel sessions and dispatches their requests (docs/kms-protocol.md).
 //
-// It owns sessions, from the first frame of a connection to its last. It promises that nothing but the opening of a session is
-// answered before a token for this KMS was verified and its key proved in the channel itself; that a stranger learns one thing from
-// every refusal, and the journal the cause; that each request is answered for the one whom the session was opened for, while the
-// token lasts and the gate admits him; and that keys are overwritten when they have been sent. It keeps no keys and decides nothing
-// about them (kms/keyring), makes no tokens and cannot, and does not care what carries its frames.
+// Create a Server with New and call Serve for each connection, over any transport. The server stores
+// no keys, makes no access decisions (see kms/keyring) and cannot issue tokens.
+//
+// Guarantees:
+//   - No request other than opening a session is answered until a token for this KMS is verified
+//     and possession of its key is proved inside the channel.
+//   - Every failed authentication gets the same response; only the Journal learns the cause.
+//   - Each request runs as the session's caller, while the token is valid and the Gate admits it.
+//   - Keys are zeroized after they are sent.
 package kms
 
 import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/kms/internal/chanserver"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -128,13 +134,12 @@ type Parts struct {
 type Server struct {
 	cfg        Config
 	parts      Parts
-	identities atomic.Pointer[[]*channel.Identity]
-	handshakes chan struct{} // as many as may run beside each other
-	judgements atomic.Int64  // how often Rejudge was called
+	channel    *chanserver.Server
+	judgements atomic.Int64 // how often Rejudge was called
 
 	mu     sync.Mutex
 	open   map[*connection]struct{}
-	counts Counts
+	counts Counts // Opened, Refused and Requests; channel counts the rest
 }
 
 // Counts is what happened since the start, and how many connections there are.
@@ -150,22 +155,16 @@ type Counts struct {
 // New returns a server that is known by the identities, the newest first: the others are those that clients may still know.
 func New(cfg Config, parts Parts, identities ...*channel.Identity) (*Server, error) {
 	if !wire.ValidHost(cfg.Host) {
-		return nil, errors.New("kms: the host is no domain name in lower case")
+		return nil, errors.New("kms: Config.Host must be a lower-case domain name")
 	}
 	if parts.Keys == nil || parts.Resources == nil || parts.Tokens == nil {
-		return nil, errors.New("kms: keys, resources and tokens are needed")
+		return nil, errors.New("kms: Parts.Keys, Parts.Resources and Parts.Tokens are required")
 	}
 	if cfg.Session == 0 {
 		cfg.Session = time.Hour
 	}
 	if cfg.Handshake == 0 {
 		cfg.Handshake = 10 * time.Second
-	}
-	if cfg.Connections == 0 {
-		cfg.Connections = 10_000
-	}
-	if cfg.Pending == 0 {
-		cfg.Pending = 16
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -179,16 +178,16 @@ func New(cfg Config, parts Parts, identities ...*channel.Identity) (*Server, err
 	if parts.Gate == nil {
 		parts.Gate = OpenGate{}
 	}
-	s := &Server{cfg: cfg, parts: parts, handshakes: make(chan struct{}, runtime.GOMAXPROCS(0)), open: map[*connection]struct{}{}}
+	s := &Server{cfg: cfg, parts: parts, open: map[*connection]struct{}{}}
+	s.channel = chanserver.New(chanserver.Config{MaxConnections: cfg.Connections, MaxPending: cfg.Pending, ResetOnTimeout: true, Log: parts.Log})
 	return s, s.SetIdentities(identities...)
 }
 
 // SetIdentities replaces what the server is known by. Sessions that are open go on.
 func (s *Server) SetIdentities(identities ...*channel.Identity) error {
-	if len(identities) == 0 {
-		return errors.New("kms: an identity is needed")
+	if err := s.channel.SetIdentities(identities...); err != nil {
+		return fmt.Errorf("kms: %w", err)
 	}
-	s.identities.Store(&identities)
 	return nil
 }
 
@@ -196,8 +195,8 @@ func (s *Server) SetIdentities(identities ...*channel.Identity) error {
 func (s *Server) Counts() Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := s.counts
-	c.Connections = len(s.open)
+	c, stats := s.counts, s.channel.Stats()
+	c.Connections, c.Handshakes, c.Resets = stats.Connections, stats.Handshakes, stats.Resets
 	return c
 }
 
@@ -213,7 +212,7 @@ func (s *Server) Forget(user, device string) {
 	defer s.mu.Unlock()
 	for c := range s.open {
 		if who := c.who(); who.User == user && (device == "" || who.Device == device) {
-			c.cut()
+			c.conn.Abort()
 		}
 	}
 }
@@ -222,27 +221,20 @@ func (s *Server) Forget(user, device string) {
 // whose token was signed with a key that counts no more.
 func (s *Server) Rejudge() { s.judgements.Add(1) }
 
-// Serve answers on a connection until that ends, the context does, or the client does not behave, and closes it. It returns when
-// nothing of it runs any more.
+// Serve answers requests until the connection fails, ctx ends or the client violates the protocol.
+// It then waits for pending requests and closes conn.
 func (s *Server) Serve(ctx context.Context, conn Conn) {
-	ctx, cut := context.WithCancel(ctx)
-	c := &connection{server: s, conn: conn, cut: cut, slots: make(chan struct{}, s.cfg.Pending)}
-	defer cut()
-	defer func() { _ = conn.Close() }()
-	s.mu.Lock()
-	full := len(s.open) >= s.cfg.Connections
-	if !full {
-		s.open[c] = struct{}{}
-	}
-	s.mu.Unlock()
-	if full {
-		c.reset(ctx, channel.ID{}, channel.ReasonBusy)
-		return
-	}
+	c := &connection{server: s}
 	defer func() {
 		s.mu.Lock()
+		defer s.mu.Unlock()
 		delete(s.open, c)
-		s.mu.Unlock()
 	}()
-	c.serve(ctx)
+	s.channel.Serve(ctx, conn, func(accepted *chanserver.Conn) chanserver.Handler {
+		c.conn = accepted
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.open[c] = struct{}{}
+		return c
+	})
 }

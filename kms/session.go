@@ -9,13 +9,14 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/kms/internal/chanserver"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
-// Cause is why a session was refused: for the journal, never for the client.
+// Cause is the reason why a session was refused. It goes to the Journal, never to the client.
 type Cause string
 
-// The causes.
+// The causes. Their values are stored in audit records.
 const (
 	CauseToken     Cause = "token is not one, or not signed by whom is trusted"
 	CauseExpired   Cause = "token has expired"
@@ -30,35 +31,23 @@ const (
 	CauseEarly     Cause = "request before the session was opened"
 )
 
-// connection is one client's, with one session at a time. serve's goroutine reads; workers answer.
+// connection implements chanserver.Handler: it authenticates the sessions of one connection and
+// dispatches their requests.
 type connection struct {
 	server *Server
-	conn   Conn
-	cut    context.CancelFunc
-	slots  chan struct{} // one for each request under way
-	work   sync.WaitGroup
+	conn   *chanserver.Conn
 
-	session *channel.Session // of serve's goroutine, its sealing half of whoever holds sending
-	binding []byte
-	proof   string      // thumbprint that the session was opened with
-	until   time.Time   // when token or session end; zero until it is opened
-	longest time.Time   // when the session ends whatever tokens come
-	bearer  wire.Bearer // the token that it stands on; none for another KMS
-	judged  int64       // Server.judgements when that was verified
-
-	sending sync.Mutex
+	// Owned by the goroutine that runs Serve.
+	authDeadline time.Time // by when the client must authenticate; zero once it has
+	binding      []byte
+	proof        string      // thumbprint of the key that the session was opened with
+	until        time.Time   // when the token or the session expires; zero until authenticated
+	longest      time.Time   // when the session expires regardless of renewals
+	bearer       wire.Bearer // the current token; empty for a peer KMS
+	judged       int64       // Server.judgements when bearer was last verified
 
 	mu     sync.Mutex
 	caller wire.Caller
-}
-
-// patience bounds one write: who does not read what he has asked for is let go.
-const patience = 10 * time.Second
-
-func (c *connection) send(ctx context.Context, frame []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	return c.conn.Send(ctx, frame)
 }
 
 func (c *connection) who() wire.Caller {
@@ -67,181 +56,95 @@ func (c *connection) who() wire.Caller {
 	return c.caller
 }
 
-func (c *connection) serve(ctx context.Context) {
-	defer c.finish()
-	limit := c.server.cfg.Now().Add(c.server.cfg.Handshake)
-	for {
-		if !c.until.IsZero() {
-			limit = c.until
+func (c *connection) authenticated() bool { return !c.until.IsZero() }
+
+// ReadTimeout returns the time until the session expires or, before authentication, what remains of
+// Config.Handshake. Frames do not extend either.
+func (c *connection) ReadTimeout() time.Duration {
+	now := c.server.cfg.Now()
+	if c.authenticated() {
+		c.authDeadline = time.Time{}
+		return c.until.Sub(now)
+	}
+	if c.authDeadline.IsZero() {
+		c.authDeadline = now.Add(c.server.cfg.Handshake)
+	}
+	return c.authDeadline.Sub(now)
+}
+
+// CheckFrame rejects Data frames of unknown or expired sessions. It allows another handshake only
+// after authentication, because a handshake costs the client much less than the server.
+func (c *connection) CheckFrame(ctx context.Context, frame []byte) *chanserver.Rejection {
+	current, established := c.conn.Session()
+	switch channel.KindOf(frame) {
+	case channel.KindOpen:
+		if established && !c.authenticated() {
+			return c.conn.Reject(channel.ReasonRefused)
 		}
-		frame, err := c.receive(ctx, limit)
-		if err != nil {
-			if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-				c.reset(ctx, c.id(), channel.ReasonExpired)
-			}
-			return
+	case channel.KindData:
+		if id, _ := channel.DataSession(frame); !established || id != current {
+			return &chanserver.Rejection{Session: id, Reason: channel.ReasonUnknown, KeepOpen: true}
 		}
-		opened := !c.until.IsZero()
-		if !c.take(ctx, frame) {
-			return
+		if c.authenticated() && !c.server.cfg.Now().Before(c.until) {
+			return c.conn.Reject(channel.ReasonExpired)
 		}
-		if opened && c.until.IsZero() { // a handshake began anew
-			limit = c.server.cfg.Now().Add(c.server.cfg.Handshake)
+		if cause := c.reverifyToken(); cause != "" {
+			c.refused(ctx, c.who(), cause)
+			return c.conn.Reject(channel.ReasonExpired)
 		}
 	}
+	return nil
 }
 
-func (c *connection) receive(ctx context.Context, limit time.Time) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit.Sub(c.server.cfg.Now()))
-	defer cancel()
-	frame, err := c.conn.Receive(ctx)
-	if ctx.Err() != nil { // a frame may have come beside the end: who was cut off is not answered any more
-		return nil, ctx.Err()
-	}
-	return frame, err
-}
-
-// finish waits for the requests under way and forgets the session.
-func (c *connection) finish() {
-	c.cut()
-	c.forget()
-}
-
-func (c *connection) forget() {
-	c.work.Wait() // from here on nobody else uses the session
+func (c *connection) SessionStarted(suite channel.Suite, binding []byte) {
+	id, _ := c.conn.Session()
+	c.binding = binding
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.session != nil {
-		c.session.Wipe()
-	}
+	c.caller = wire.Caller{Suite: suite.String(), Session: id.String()}
+}
+
+func (c *connection) SessionEnded() {
 	clear(c.binding)
-	c.session, c.binding, c.proof, c.caller = nil, nil, "", wire.Caller{}
+	c.binding, c.proof = nil, ""
 	c.until, c.longest = time.Time{}, time.Time{}
 	c.bearer, c.judged = wire.Bearer{}, 0
-}
-
-func (c *connection) id() channel.ID {
-	if c.session == nil {
-		return channel.ID{}
-	}
-	return c.session.ID()
-}
-
-// take does what a frame asks for, and says whether to go on.
-func (c *connection) take(ctx context.Context, frame []byte) bool {
-	switch channel.KindOf(frame) {
-	case channel.KindIdentify:
-		return c.send(ctx, (*c.server.identities.Load())[0].Frame()) == nil
-	case channel.KindOpen:
-		return c.open(ctx, frame)
-	case channel.KindData:
-		return c.data(ctx, frame)
-	}
-	c.reset(ctx, c.id(), channel.ReasonRefused)
-	return false
-}
-
-func (c *connection) reset(ctx context.Context, id channel.ID, why channel.Reason) {
-	c.server.count(func(n *Counts) { n.Resets++ })
-	_ = c.send(ctx, channel.Reset(id, why)) // whoever does not get it sees the end of the connection
-}
-
-// open begins a session in place of the one before. A second one may follow when the first was authenticated: an encapsulation costs
-// the client little.
-func (c *connection) open(ctx context.Context, frame []byte) bool {
-	if c.session != nil && c.until.IsZero() {
-		c.reset(ctx, c.id(), channel.ReasonRefused)
-		return false
-	}
-	c.forget()
-	select {
-	case c.server.handshakes <- struct{}{}:
-	case <-ctx.Done():
-		return false
-	}
-	session, suite, answer, err := channel.Accept(*c.server.identities.Load(), frame)
-	<-c.server.handshakes
-	switch {
-	case errors.Is(err, channel.ErrIdentity):
-		c.reset(ctx, channel.ID{}, channel.ReasonIdentity)
-		return true // the client asks for the new one
-	case errors.Is(err, channel.ErrSuite):
-		c.reset(ctx, channel.ID{}, channel.ReasonVersion)
-		return true
-	case err != nil:
-		c.reset(ctx, channel.ID{}, channel.ReasonRefused)
-		return false
-	}
-	c.server.count(func(n *Counts) { n.Handshakes++ })
-	c.session, c.binding = session, session.Binding()
 	c.mu.Lock()
-	c.caller = wire.Caller{Suite: suite.String(), Session: session.ID().String()}
-	c.mu.Unlock()
-	return c.send(ctx, answer) == nil
+	defer c.mu.Unlock()
+	c.caller = wire.Caller{}
 }
 
-// data opens a frame and has its request answered.
-func (c *connection) data(ctx context.Context, frame []byte) bool {
-	id, _ := channel.DataSession(frame)
-	if c.session == nil || id != c.session.ID() {
-		c.reset(ctx, id, channel.ReasonUnknown)
-		return true
-	}
-	if !c.until.IsZero() && !c.server.cfg.Now().Before(c.until) {
-		c.reset(ctx, id, channel.ReasonExpired)
-		return false
-	}
-	if cause := c.stands(); cause != "" {
-		c.refused(ctx, c.who(), cause)
-		c.reset(ctx, id, channel.ReasonExpired)
-		return false
-	}
-	text, err := c.session.Open(nil, frame)
-	if err != nil {
-		c.server.parts.Log.Warn("frame refused", slog.String("session", id.String()), slog.Any("err", err))
-		c.reset(ctx, id, channel.ReasonRefused)
-		return false
-	}
+// HandleMessage answers session requests itself and runs all others concurrently.
+func (c *connection) HandleMessage(ctx context.Context, plaintext []byte) bool {
 	c.server.count(func(n *Counts) { n.Requests++ })
-	r, refusal := wire.ParseRequest(text, c.server.cfg.Host)
-	clear(text)
-	opened := !c.until.IsZero()
+	r, refusal := wire.ParseRequest(plaintext, c.server.cfg.Host)
+	clear(plaintext)
 	switch {
-	case !opened && (refusal != nil || r.Op != wire.OpOpenSession):
+	case !c.authenticated() && (refusal != nil || r.Op != wire.OpOpenSession):
 		c.refused(ctx, c.who(), CauseEarly)
-		c.answer(ctx, wire.Refusal(r.ID, strange()))
+		c.answer(ctx, wire.Refusal(r.ID, errUnauthenticated()))
 		return false
 	case refusal != nil:
 		return c.answer(ctx, wire.Refusal(r.ID, refusal))
-	case r.Op == wire.OpOpenSession && opened:
-		return c.answer(ctx, wire.Refusal(r.ID, wire.Refuse(wire.StatusConflict, "the session is open")))
+	case r.Op == wire.OpOpenSession && c.authenticated():
+		return c.answer(ctx, wire.Refusal(r.ID, wire.Refuse(wire.StatusConflict, "the session is already open")))
 	case r.Op == wire.OpOpenSession:
 		return c.authenticate(ctx, r)
 	case r.Op == wire.OpRenewSession:
 		return c.renew(ctx, r)
 	case r.Op == wire.OpCloseSession:
-		c.work.Wait()
+		c.conn.Wait()
 		c.answer(ctx, &wire.Response{ID: r.ID, Status: wire.StatusNoContent})
 		return false
 	}
-	select {
-	case c.slots <- struct{}{}:
-	case <-ctx.Done():
-		return false
-	}
 	who := c.who()
-	c.work.Go(func() {
-		defer func() { <-c.slots }()
-		if !c.answer(ctx, c.server.handle(ctx, who, r)) {
-			c.cut()
-		}
-	})
-	return true
+	return c.conn.Go(ctx, func() bool { return c.answer(ctx, c.server.handle(ctx, who, r)) })
 }
 
-// stands judges the token of the session again if somebody whose signature counted may have lost that, and says what is wrong with it. A service has
-// signed its own, which takes the database to verify: its session ends by Forget, and goes on while the database is away.
-func (c *connection) stands() Cause {
+// reverifyToken verifies the session's token again if Rejudge was called since the last check, and
+// returns the cause of a failure. Service tokens are skipped: verifying them needs the database, and
+// their sessions must survive its outage. Forget ends those.
+func (c *connection) reverifyToken() Cause {
 	judgements := c.server.judgements.Load()
 	if judgements == c.judged || c.bearer.Expose() == "" || c.who().Service != "" {
 		return ""
@@ -253,37 +156,32 @@ func (c *connection) stands() Cause {
 	return cause
 }
 
-// answer seals and sends a response, and overwrites the keys in it.
+// answer sends a response, zeroizes the keys in it, and reports whether it was sent.
 func (c *connection) answer(ctx context.Context, r *wire.Response) bool {
 	defer r.Wipe()
 	text, err := wire.AppendResponse(nil, r)
 	if err != nil {
-		c.server.parts.Log.Error("response not written", slog.Any("err", err))
-		if text, err = wire.AppendResponse(nil, wire.Refusal(r.ID, wire.Refuse(wire.StatusInternal, "the response is too long; ask for less at a time"))); err != nil {
+		c.server.parts.Log.Error("failed to encode response", slog.Any("err", err))
+		if text, err = wire.AppendResponse(nil, wire.Refusal(r.ID, wire.Refuse(wire.StatusInternal, "the response is too large; request fewer items at a time"))); err != nil {
 			return false
 		}
 	}
-	defer clear(text)
-	c.sending.Lock() // frames leave in the order in which they were counted
-	defer c.sending.Unlock()
-	frame, err := c.session.Seal(nil, text)
-	if err != nil {
-		return false
-	}
-	return c.send(ctx, frame) == nil
+	return c.conn.Send(ctx, text) == nil
 }
 
-// strange is what every stranger is told.
-func strange() *wire.Error { return wire.Refuse(wire.StatusUnauthorized, "not authenticated") }
+// errUnauthenticated returns the response to every failed authentication, whatever the cause.
+func errUnauthenticated() *wire.Error {
+	return wire.Refuse(wire.StatusUnauthorized, "not authenticated")
+}
 
 func (c *connection) refused(ctx context.Context, who wire.Caller, cause Cause) {
 	c.server.count(func(n *Counts) { n.Refused++ })
 	c.server.parts.Journal.Refused(ctx, who, cause)
 }
 
-// authenticate finds out who holds the session. Who fails has to begin again, with a handshake.
+// authenticate handles the request that opens a session. A failure closes the connection.
 func (c *connection) authenticate(ctx context.Context, r *wire.Request) bool {
-	judged := c.server.judgements.Load() // before the token is: a change meanwhile has it judged again
+	judged := c.server.judgements.Load() // read first, so that a concurrent Rejudge is not missed
 	who, until, proof, cause := c.identify(r)
 	who.Request = r.ID
 	if cause == "" && c.server.parts.Gate.Admit(ctx, who) != nil {
@@ -291,11 +189,11 @@ func (c *connection) authenticate(ctx context.Context, r *wire.Request) bool {
 	}
 	if cause != "" {
 		c.refused(ctx, who, cause)
-		c.answer(ctx, wire.Refusal(r.ID, strange()))
+		c.answer(ctx, wire.Refusal(r.ID, errUnauthenticated()))
 		return false
 	}
 	if err := c.server.parts.Journal.Opened(ctx, who); err != nil {
-		c.server.parts.Log.Error("session not journalled", slog.Any("err", err))
+		c.server.parts.Log.Error("failed to record session in the audit log", slog.Any("err", err))
 		c.answer(ctx, wire.Refusal(r.ID, wire.Refuse(wire.StatusUnavailable, "try again later")))
 		return false
 	}
@@ -309,7 +207,7 @@ func (c *connection) authenticate(ctx context.Context, r *wire.Request) bool {
 	return c.answer(ctx, &wire.Response{ID: r.ID, Status: wire.StatusCreated, Session: &wire.Session{User: who.User, Expires: c.until}})
 }
 
-// capped returns the earlier of an end and that of the session.
+// capped limits an expiry time to the session's maximum lifetime.
 func (c *connection) capped(until time.Time) time.Time {
 	if until.After(c.longest) {
 		return c.longest
@@ -360,7 +258,8 @@ func (c *connection) claims(bearer wire.Bearer, now time.Time) (token.Claims, Ca
 	return claims, ""
 }
 
-// renew prolongs the session by a fresh token of the same user and key. Who fails keeps what he had, until it ends.
+// renew extends the session with a new token for the same user and key. After a failure the session
+// continues until its current expiry.
 func (c *connection) renew(ctx context.Context, r *wire.Request) bool {
 	judged := c.server.judgements.Load()
 	claims, cause := c.claims(r.Client.Bearer, c.server.cfg.Now())
@@ -376,7 +275,7 @@ func (c *connection) renew(ctx context.Context, r *wire.Request) bool {
 	}
 	if cause != "" {
 		c.refused(ctx, fresh, cause)
-		return c.answer(ctx, wire.Refusal(r.ID, strange()))
+		return c.answer(ctx, wire.Refusal(r.ID, errUnauthenticated()))
 	}
 	c.until = c.capped(claims.Expires)
 	c.bearer, c.judged = r.Client.Bearer, judged
