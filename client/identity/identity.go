@@ -1,8 +1,12 @@
-// Package identity speaks to an identity service (docs/identity.md): it signs a device in, keeps its tokens fresh, and proves each
-// request with the device's key. Bots, tools and tests use it.
+// Package identity is the Go client of Sotto's identity service (docs/identity.md). It signs a
+// device in, refreshes its tokens, and signs each request with the device key (DPoP, RFC 9449).
 //
-// It promises that a token is shown only where it belongs and always with a proof, and that a refresh token is used once. It keeps
-// what it has in memory; whoever wants to stay signed in over a restart keeps the key and the Session.
+// Create a Client with New, then call SignUp, SignIn or Resume. State is kept in memory only: to
+// stay signed in across restarts, store the device key and the latest Session.
+//
+// Guarantees:
+//   - A token is sent only to its audience, and always with a proof of possession.
+//   - A refresh token is used once.
 package identity
 
 import (
@@ -23,36 +27,42 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 )
 
-// Config says which service, and who one is.
+// Config identifies the identity service and the device.
 type Config struct {
-	Domain string            // the name of the service
-	Key    crypto.Signer     // of the device: Ed25519 or P-256
-	HTTP   http.RoundTripper // how requests get there: Sealed, or over a socket
-	Open   bool              // others can read and change what goes that way: through an appliance, unsealed
-	Now    func() time.Time  // [time.Now]
+	// Domain is the identity service's domain name.
+	Domain string
+	// Key is the device's Ed25519 or P-256 key, to which its tokens are bound.
+	Key crypto.Signer
+	// HTTP carries requests to the service: a *Sealed, or a transport that dials its Unix socket.
+	HTTP http.RoundTripper
+	// Open must be set if intermediaries can read and change requests, as when they pass through an
+	// appliance outside the secure channel. Each proof then also covers the request body.
+	Open bool
+	// Now returns the current time. The default is time.Now.
+	Now func() time.Time
 }
 
-// Client is one device. All methods may be called from any goroutine.
+// Client is the identity client of one device. It is safe for concurrent use.
 type Client struct {
 	cfg Config
 
-	refreshing chan struct{} // holds one while nobody refreshes
+	refreshing chan struct{} // lock that serializes refreshes; holds a value while free
 	mu         sync.Mutex
 	nonce      string
 	session    wire.Session
-	own        bool // nobody else uses the refresh token
+	own        bool // this Client is the only user of the refresh token
 	got        time.Time
 }
 
-// Error is a refusal.
+// Error is an error response from the identity service.
 type Error struct {
-	Status int    `json:"status"`
-	Code   string `json:"code"`
-	Detail string `json:"detail"`
-	Hint   string `json:"hint"`
+	Status int    `json:"status"` // HTTP status code
+	Code   string `json:"code"`   // stable code, such as wire.CodeNonce; may be empty
+	Detail string `json:"detail"` // description of the failure
+	Hint   string `json:"hint"`   // suggested remedy; may be empty
 }
 
-// Error returns what was refused, and what to do.
+// Error returns the detail, followed by the hint if there is one.
 func (e *Error) Error() string {
 	if e.Hint != "" {
 		return e.Detail + " (" + e.Hint + ")"
@@ -60,13 +70,13 @@ func (e *Error) Error() string {
 	return e.Detail
 }
 
-// ErrSignedOut is a call that needs a session.
+// ErrSignedOut is returned by calls that need a session when the Client has none.
 var ErrSignedOut = errors.New("identity: not signed in")
 
-// New returns a client that is not signed in.
+// New returns a Client that is not signed in.
 func New(cfg Config) (*Client, error) {
 	if cfg.Domain == "" || cfg.Key == nil || cfg.HTTP == nil {
-		return nil, errors.New("identity: domain, key and a way are needed")
+		return nil, errors.New("identity: Config.Domain, Config.Key and Config.HTTP are required")
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -76,23 +86,26 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Bootstrap returns which organisation an address belongs to.
+// Bootstrap returns the organisation of an email address, with its sign-in methods and its KMS. It
+// needs no session.
 func (c *Client) Bootstrap(ctx context.Context, email string) (out wire.Bootstrap, err error) {
 	err = c.send(ctx, http.MethodGet, "/v1/bootstrap?email="+url.QueryEscape(email), "", nil, &out)
 	return out, err
 }
 
-// SignUp makes an account and signs in.
+// SignUp creates an account and signs this device in.
 func (c *Client) SignUp(ctx context.Context, with wire.SignUp) (wire.Session, error) {
 	return c.open(ctx, "/v1/accounts", with)
 }
 
-// SignIn signs in.
+// SignIn signs this device in to an existing account.
 func (c *Client) SignIn(ctx context.Context, with wire.SignIn) (wire.Session, error) {
 	return c.open(ctx, "/v1/session", with)
 }
 
-// Use goes on with the tokens of a session that somebody else keeps fresh.
+// Use adopts the tokens of a session that another client refreshes. A rejected token then causes no
+// refresh; call Use again with new tokens before four fifths of their lifetime have passed, or this
+// Client refreshes them itself.
 func (c *Client) Use(s wire.Session) { c.take(s, false) }
 
 func (c *Client) take(s wire.Session, own bool) {
@@ -101,12 +114,13 @@ func (c *Client) take(s wire.Session, own bool) {
 	c.session, c.own, c.got = s, own, c.cfg.Now()
 }
 
-// Resume goes on with a session that was kept.
+// Resume continues a stored session by redeeming its refresh token. Store the returned Session in
+// place of s.
 func (c *Client) Resume(ctx context.Context, s wire.Session) (wire.Session, error) {
 	return c.open(ctx, "/v1/session/refresh", wire.Refresh{RefreshToken: s.RefreshToken})
 }
 
-// SetPassword sets a password with a code of an administrator.
+// SetPassword sets a password with a reset code from an administrator. It needs no session.
 func (c *Client) SetPassword(ctx context.Context, with wire.PasswordReset) error {
 	return c.send(ctx, http.MethodPut, "/v1/password", "", with, nil)
 }
@@ -120,11 +134,13 @@ func (c *Client) open(ctx context.Context, path string, with any) (wire.Session,
 	return s, nil
 }
 
-// Session returns the tokens, refreshed when four fifths of their time are over.
+// Session returns the current tokens, refreshing them first if four fifths of their lifetime have
+// passed.
 func (c *Client) Session(ctx context.Context) (wire.Session, error) { return c.tokens(ctx, "") }
 
-// tokens is Session, and refreshes sooner when a cloud token was refused: it may have been withdrawn, or this clock be wrong. It returns
-// the same one again when there is no other to be had.
+// tokens is like Session, but also refreshes if the current cloud token is the refused one: it may
+// be revoked, or the local clock may be wrong. If the Client does not own the session, it may
+// return the same token.
 func (c *Client) tokens(ctx context.Context, refused string) (wire.Session, error) {
 	select {
 	case <-c.refreshing:
@@ -134,7 +150,7 @@ func (c *Client) tokens(ctx context.Context, refused string) (wire.Session, erro
 	}
 	c.mu.Lock()
 	s, age := c.session, c.cfg.Now().Sub(c.got)
-	refresh := c.own && s.CloudToken == refused // else somebody has done it
+	refresh := c.own && s.CloudToken == refused // otherwise a concurrent call has refreshed
 	c.mu.Unlock()
 	if s.RefreshToken == "" {
 		return s, ErrSignedOut
@@ -145,14 +161,15 @@ func (c *Client) tokens(ctx context.Context, refused string) (wire.Session, erro
 	return c.Resume(ctx, s)
 }
 
-// KMSToken returns the token for the channel to the key service: Token of the Config of client/kms. Whoever sets that sets Another, too.
+// KMSToken returns the token for the KMS. Use it as Config.Token in client/kms, together with
+// AnotherKMSToken.
 func (c *Client) KMSToken(ctx context.Context) (string, error) {
 	s, err := c.Session(ctx)
 	return s.KMSToken, err
 }
 
-// AnotherKMSToken returns a token in place of one that the key service has refused: Another of the Config of client/kms. It returns the same one
-// again when there is no other to be had.
+// AnotherKMSToken returns a replacement for a token that the KMS rejected, or the same token if
+// none is available. Use it as Config.Another in client/kms.
 func (c *Client) AnotherKMSToken(ctx context.Context, refused string) (string, error) {
 	s, err := c.Session(ctx)
 	if err == nil && s.KMSToken == refused {
@@ -161,13 +178,15 @@ func (c *Client) AnotherKMSToken(ctx context.Context, refused string) (string, e
 	return s.KMSToken, err
 }
 
-// Appliance returns what sends requests to the appliance as the one who is signed in: with the cloud token and a proof.
+// Appliance wraps a transport so that it authenticates requests to an appliance as the signed-in
+// user, with the cloud token and a DPoP proof.
 func (c *Client) Appliance(way http.RoundTripper) http.RoundTripper {
 	return proving{c, way, func(r *http.Request) (dpop.Request, error) { return dpop.Request{URL: r.URL.String()}, nil }}
 }
 
-// KeyService returns what sends requests about the keys of a domain (docs/kms.md) to the admin port of an appliance, which can neither
-// change them nor make others.
+// KeyService wraps a transport so that it authenticates KMS administration requests for a domain
+// (docs/kms.md), sent through an appliance's admin port. The proof covers the path and the body, so
+// the appliance can neither alter nor forge a request. A request with a body must set GetBody.
 func (c *Client) KeyService(domain string, way http.RoundTripper) http.RoundTripper {
 	return proving{c, way, func(r *http.Request) (out dpop.Request, err error) {
 		out.URL = "kms://" + domain + strings.TrimPrefix(r.URL.Path, "/admin")
@@ -181,15 +200,15 @@ func (c *Client) KeyService(domain string, way http.RoundTripper) http.RoundTrip
 	}}
 }
 
-// proving sends requests with the cloud token and a proof.
+// proving is an http.RoundTripper that adds the cloud token and a DPoP proof.
 type proving struct {
 	client *Client
 	way    http.RoundTripper
-	what   func(*http.Request) (dpop.Request, error) // the proof names, and is for
+	what   func(*http.Request) (dpop.Request, error) // returns the URL and body that the proof covers
 }
 
-// RoundTrip implements http.RoundTripper. An appliance that has just started, or has another clock, wants a nonce; one that does not take
-// the token any more gets another. Both happen once.
+// RoundTrip implements http.RoundTripper. After a 401 it retries once with the nonce that the
+// appliance demands (after a restart, or with clock skew), and once with a refreshed token.
 func (a proving) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := a.client.Session(r.Context())
 	if err != nil {
@@ -229,7 +248,7 @@ func (a proving) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// authorize puts the cloud token and a proof into a request.
+// authorize sets the Authorization and DPoP headers.
 func (a proving) authorize(r *http.Request, token, nonce string) error {
 	what, err := a.what(r)
 	if err != nil {
@@ -245,7 +264,7 @@ func (a proving) authorize(r *http.Request, token, nonce string) error {
 	return nil
 }
 
-// SignOut signs this device out.
+// SignOut signs this device out. The local session is discarded even if the request fails.
 func (c *Client) SignOut(ctx context.Context) error {
 	err := c.Do(ctx, http.MethodDelete, "/v1/session", nil, nil)
 	c.mu.Lock()
@@ -254,7 +273,9 @@ func (c *Client) SignOut(ctx context.Context) error {
 	return err
 }
 
-// Do sends a request of a signed-in user: in and out are JSON, nil for none. When the token is refused it tries once more with another.
+// Do sends an API request as the signed-in user. It encodes in as the JSON body and decodes the
+// response into out; either may be nil. If the token is rejected, it retries once with a refreshed
+// one. An error response is returned as *Error.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	s, err := c.Session(ctx)
 	if err != nil {
@@ -272,7 +293,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 	return c.send(ctx, method, path, fresh.CloudToken, in, out)
 }
 
-// send proves and sends a request, again with a nonce when the service wants one.
+// send signs and sends a request, and retries once if the service demands a nonce.
 func (c *Client) send(ctx context.Context, method, path, token string, in, out any) error {
 	for attempt := 0; ; attempt++ {
 		err := c.try(ctx, method, path, token, in, out)
@@ -319,7 +340,7 @@ func (c *Client) try(ctx context.Context, method, path, token string, in, out an
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
-	defer func() { _ = response.Body.Close() }() // it was read, or given up
+	defer func() { _ = response.Body.Close() }()
 	if fresh := response.Header.Get(dpop.NonceHeader); fresh != "" {
 		c.mu.Lock()
 		c.nonce = fresh

@@ -1,9 +1,15 @@
-// Package kms speaks to a KMS: it opens the channel, keeps it, and turns calls into requests (docs/kms-protocol.md). Bots, gateways,
-// benches and other KMSes use it.
+// Package kms is the Go client of Sotto's key management service (docs/kms-protocol.md), for bots,
+// gateways, plaintext services and federated KMSes.
 //
-// It owns one connection at a time. It promises that nothing is said, the token least of all, to a KMS that is not certified for the
-// domain; that the token is renewed before it expires; and that a request whose answer was lost with the connection is sent again
-// once, under the same id, so that nothing is done twice. Keys that it returns are the caller's to wipe. It caches none.
+// Create a Client with New. A user's credentials come from package client/identity, a plaintext
+// service's from ServiceCredentials. When the KMS rejects a request, the error wraps a *wire.Error.
+//
+// Guarantees:
+//   - Nothing, including the token, is sent to a KMS that is not certified for the domain.
+//   - The token is renewed before it expires.
+//   - If the connection fails before the response arrives, the request is retried once with the
+//     same request ID, so that it is not executed twice.
+//   - Keys are not cached. The caller owns returned keys and should wipe them after use.
 package kms
 
 import (
@@ -20,60 +26,73 @@ import (
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
-// Conn carries frames.
+// Conn is a transport that carries whole frames in order. Send and Receive are called concurrently.
+// Package kms/link implements it for WebSockets and byte streams.
 type Conn interface {
 	Receive(ctx context.Context) ([]byte, error)
 	Send(ctx context.Context, frame []byte) error
 	Close() error
 }
 
-// Config says which KMS, and who one is. Either Token and Key are set, or Certificate for a KMS that speaks to another.
+// Config identifies the KMS and the caller. Set either Token and Key, or, for a federated KMS,
+// Certificate.
 //
-// Somebody with an account has all of it from a Client of client/identity: its key is Key, its KMSToken is Token and its
-// AnotherKMSToken Another, and Bootstrap says Domain and Roots. A plaintext service has Key and Token from Service.
+// For a user account, take the values from a client/identity Client: Key is its device key, Token
+// its KMSToken method, Another its AnotherKMSToken method, and its Bootstrap method returns Domain
+// and Roots. A plaintext service gets Key and Token from ServiceCredentials.
 type Config struct {
-	Domain string         // the mail domain
-	Roots  *x509.CertPool // who may certify a KMS for it; nil: whom this machine trusts
-	Dial   func(context.Context) (Conn, error)
+	// Domain is the organisation's mail domain, which is also the host in its key URIs.
+	Domain string
+	// Roots holds the CA certificates trusted for Domain. If nil, the system roots are used.
+	Roots *x509.CertPool
+	// Dial opens a connection to the KMS: link.Socket on a WebSocket to wss://HOST/kms/DOMAIN, or
+	// link.Stream on its Unix socket.
+	Dial func(context.Context) (Conn, error)
 
-	Client string                                // tells one's clients apart
-	Token  func(context.Context) (string, error) // a token for this KMS, bound to Key
-	Key    crypto.Signer                         // Ed25519 or P-256
-	// Another returns a token in place of one that the KMS has refused before its time: the key that had signed it may have been withdrawn. It is asked
-	// once for each session that is opened. Without, the refusal is what calls return.
+	// Client distinguishes the clients of one user, for example by device name.
+	Client string
+	// Token returns a token for this KMS that is bound to Key. It is called for each new session and
+	// each renewal.
+	Token func(context.Context) (string, error)
+	// Key is the Ed25519 or P-256 key that proves possession of the token.
+	Key crypto.Signer
+	// Another returns a replacement for a token that the KMS rejected before its expiry, for example
+	// because its signing key was revoked. It is called at most once per new session. If it is nil,
+	// calls return the rejection.
 	Another func(ctx context.Context, refused string) (string, error)
-	// Certificate returns the certificate of a KMS, DER with the leaf first, and its key.
+	// Certificate returns the certificate chain (DER, leaf first) and private key of a federated KMS.
 	Certificate func() ([][]byte, crypto.Signer, error)
 
-	Suite   channel.Suite    // [the best]
-	Timeout time.Duration    // of one request, connecting included [30 s]
-	Now     func() time.Time // [time.Now]
+	// Suite is the cipher suite. The default is channel.Hybrid.
+	Suite channel.Suite
+	// Timeout bounds one request, including connecting and the retry. The default is 30 seconds.
+	Timeout time.Duration
+	// Now returns the current time. The default is time.Now.
+	Now func() time.Time
 }
 
-// ErrClosed is what calls return after Close.
+// ErrClosed is returned by calls after Close.
 var ErrClosed = errors.New("kms: closed")
 
-// ErrReset is a session that the KMS has ended. A call returns it when trying again did not help.
-var ErrReset = errors.New("kms: the session was ended")
+// ErrReset reports that the KMS ended the session and that a retry did not help.
+var ErrReset = errors.New("kms: session reset")
 
-// Client is a client. All methods may be called from any goroutine.
+// Client is a KMS client with one connection at a time. It is safe for concurrent use.
 type Client struct {
 	cfg Config
 
-	connecting chan struct{} // holds one while nobody connects
-	mu         sync.Mutex
-	closed     bool
-	peer       *channel.Peer // verified, good until its end
-	live       *session
+	connecting chan struct{} // lock that serializes connect; holds a value while free
+	peer       *channel.Peer // cached server identity; guarded by connecting
+
+	mu     sync.Mutex
+	closed bool
+	live   *session
 }
 
-// New returns a client. It connects with the first call.
+// New returns a Client, which connects on its first call.
 func New(cfg Config) (*Client, error) {
 	if !wire.ValidHost(cfg.Domain) || cfg.Dial == nil || (cfg.Token == nil) == (cfg.Certificate == nil) || (cfg.Token == nil) != (cfg.Key == nil) {
-		return nil, errors.New("kms: domain and dial are needed, and token and key, or a certificate")
-	}
-	if cfg.Suite == 0 {
-		cfg.Suite = channel.Hybrid
+		return nil, errors.New("kms: Config needs a valid Domain, Dial, and either Token and Key or Certificate")
 	}
 	if cfg.Timeout == 0 {
 		cfg.Timeout = 30 * time.Second
@@ -86,7 +105,7 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the connection and waits. It may be called twice.
+// Close closes the connection and waits for its goroutine. It may be called more than once.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.closed = true
@@ -94,19 +113,19 @@ func (c *Client) Close() error {
 	c.live = nil
 	c.mu.Unlock()
 	if live != nil {
-		live.end(ErrClosed)
-		<-live.gone
+		live.Close(ErrClosed)
 	}
 	return nil
 }
 
-// Ping sees that the channel is whole.
+// Ping checks that the KMS is reachable and accepts the credentials.
 func (c *Client) Ping(ctx context.Context) error {
 	_, err := c.do(ctx, &wire.Request{Op: wire.OpPing})
 	return err
 }
 
-// CreateKeys makes keys, bound to a resource unless that is zero.
+// CreateKeys creates count keys. Unless resource is the zero URI they are bound to it, and the last
+// becomes its current key.
 func (c *Client) CreateKeys(ctx context.Context, count int, resource wire.URI) ([]wire.Key, error) {
 	return c.keys(ctx, &wire.Request{Op: wire.OpCreateKeys, Count: count, Resource: resource})
 }
@@ -119,23 +138,23 @@ func (c *Client) keys(ctx context.Context, request *wire.Request) ([]wire.Key, e
 	return r.Keys, nil
 }
 
-// Key fetches a key.
+// Key fetches a key by its URI.
 func (c *Client) Key(ctx context.Context, key wire.URI) (wire.Key, error) {
 	return c.key(ctx, &wire.Request{Op: wire.OpKey, Object: key})
 }
 
-// KeyFor fetches a key for a user: what a KMS asks another one.
+// KeyFor fetches a key on behalf of a user. Only a federated KMS may call it.
 func (c *Client) KeyFor(ctx context.Context, user string, key wire.URI) (wire.Key, error) {
 	return c.key(ctx, &wire.Request{Op: wire.OpKey, Object: key, User: user})
 }
 
-// ResourceFor fetches for a user what a resource is: what a KMS asks another one. It has as many authorizations as one answer holds, of those
-// beyond one, or from the first for the zero URI.
+// ResourceFor fetches a resource on behalf of a user, with one page of its authorizations: those
+// after beyond, or the first page if beyond is the zero URI. Only a federated KMS may call it.
 func (c *Client) ResourceFor(ctx context.Context, user string, resource, beyond wire.URI) (wire.Resource, error) {
 	return c.part(ctx, &wire.Request{Op: wire.OpResource, Object: resource, User: user, Beyond: beyond})
 }
 
-// ResourceKeysFor fetches keys of a resource for a user: what a KMS asks another one.
+// ResourceKeysFor fetches keys of a resource on behalf of a user. Only a federated KMS may call it.
 func (c *Client) ResourceKeysFor(ctx context.Context, user string, resource wire.URI, which wire.Range) ([]wire.Key, error) {
 	r := &wire.Request{Op: wire.OpResourceKeys, Object: resource, User: user, Count: which.Count}
 	if which.After != 0 {
@@ -147,8 +166,9 @@ func (c *Client) ResourceKeysFor(ctx context.Context, user string, resource wire
 	return c.keys(ctx, r)
 }
 
-// Withdrawals waits for resources on which somebody of one's own domain is authorised no more: what a KMS asks another one. It returns the
-// number to ask with the next time; 0 asks for that alone.
+// Withdrawals long-polls for revocations. It returns the resources on which a user of the caller's
+// domain lost authorization, and the cursor to pass as after in the next call. If after is 0, it
+// returns only the cursor. Only a federated KMS may call it.
 func (c *Client) Withdrawals(ctx context.Context, after int) ([]wire.URI, int, error) {
 	r, err := c.do(ctx, &wire.Request{Op: wire.OpWithdrawals, After: after})
 	if err != nil {
@@ -157,7 +177,7 @@ func (c *Client) Withdrawals(ctx context.Context, after int) ([]wire.URI, int, e
 	return r.Withdrawn, r.Last, nil
 }
 
-// BindKey binds a key that the user has made to a resource.
+// BindKey binds an unbound key that the caller created to a resource.
 func (c *Client) BindKey(ctx context.Context, key, resource wire.URI) (wire.Key, error) {
 	return c.key(ctx, &wire.Request{Op: wire.OpBindKey, Object: key, Resource: resource})
 }
@@ -168,13 +188,14 @@ func (c *Client) key(ctx context.Context, request *wire.Request) (wire.Key, erro
 	case err != nil:
 		return wire.Key{}, err
 	case r.Key == nil:
-		return wire.Key{}, fmt.Errorf("kms: %s: the answer has no key", request.Op)
+		return wire.Key{}, fmt.Errorf("kms: %s: response contains no key", request.Op)
 	}
 	return *r.Key, nil
 }
 
-// CreateResource makes a resource with its keys and members. A resource that comes with an error was made: not all of its users could be read, and
-// Resource does that.
+// CreateResource creates a resource with its keys and members. If it returns both a resource and an
+// error, the resource was created but its list of authorizations is incomplete; call Resource to
+// fetch it.
 func (c *Client) CreateResource(ctx context.Context, with wire.NewResource) (wire.Resource, error) {
 	return c.resource(ctx, &wire.Request{
 		Op: wire.OpCreateResource, AuthIDs: with.AuthIDs, ModeratorIDs: with.ModeratorIDs, Moderated: with.Moderated,
@@ -182,12 +203,14 @@ func (c *Client) CreateResource(ctx context.Context, with wire.NewResource) (wir
 	})
 }
 
-// Resource fetches what a resource is, without its keys.
+// Resource fetches a resource with all its authorizations, up to 50 000. It returns no key
+// material.
 func (c *Client) Resource(ctx context.Context, resource wire.URI) (wire.Resource, error) {
 	return c.resource(ctx, &wire.Request{Op: wire.OpResource, Object: resource})
 }
 
-// resource returns what a request is answered with, and all users of it: one with many comes in several answers.
+// resource sends a request that returns a resource, then fetches the remaining pages of its
+// authorizations.
 func (c *Client) resource(ctx context.Context, request *wire.Request) (wire.Resource, error) {
 	all, err := c.part(ctx, request)
 	if err != nil {
@@ -201,34 +224,36 @@ func (c *Client) resource(ctx context.Context, request *wire.Request) (wire.Reso
 		}
 		all.Authorizations = append(all.Authorizations, next.Authorizations...)
 		all.More = next.More && len(next.Authorizations) > 0
-		if len(all.Authorizations) > mostUsers {
-			return all, fmt.Errorf("kms: %s: more than %d users", request.Op, mostUsers)
+		if len(all.Authorizations) > maxUsers {
+			return all, fmt.Errorf("kms: %s: more than %d users", request.Op, maxUsers)
 		}
 	}
 	return all, nil
 }
 
-// part returns a resource as it stands in one answer.
+// part sends a request that returns a resource with one page of authorizations.
 func (c *Client) part(ctx context.Context, request *wire.Request) (wire.Resource, error) {
 	r, err := c.do(ctx, request)
 	switch {
 	case err != nil:
 		return wire.Resource{}, err
 	case r.Resource == nil:
-		return wire.Resource{}, fmt.Errorf("kms: %s: the answer has no resource", request.Op)
+		return wire.Resource{}, fmt.Errorf("kms: %s: response contains no resource", request.Op)
 	}
 	return *r.Resource, nil
 }
 
-// mostUsers bounds what is taken of a resource: the parts of one that another organisation holds come from its KMS, which could go on for ever.
-const mostUsers = 50_000
+// maxUsers bounds the authorizations read for one resource, because a federated KMS could send
+// pages forever.
+const maxUsers = 50_000
 
-// ResourceKeys fetches keys of a resource that were bound in [after, before), the latest count; zero values bound nothing.
+// ResourceKeys fetches the latest count keys that were bound to a resource in [after, before). A
+// zero time leaves that end open; a zero count means wire.MaxKeys.
 func (c *Client) ResourceKeys(ctx context.Context, resource wire.URI, after, before time.Time, count int) ([]wire.Key, error) {
 	return c.keys(ctx, &wire.Request{Op: wire.OpResourceKeys, Object: resource, BoundAfter: after, BoundBefore: before, Count: count})
 }
 
-// Authorize lets users in.
+// Authorize grants users access to a resource. An empty role means wire.Participant.
 func (c *Client) Authorize(ctx context.Context, resource wire.URI, role wire.Role, ids ...string) ([]wire.Authorization, error) {
 	r, err := c.do(ctx, &wire.Request{Op: wire.OpCreateAuthorization, Resource: resource, AuthIDs: ids, Role: role})
 	if err != nil {
@@ -237,7 +262,7 @@ func (c *Client) Authorize(ctx context.Context, resource wire.URI, role wire.Rol
 	return r.Authorizations, nil
 }
 
-// Deauthorize lets a user in no more, and returns the new current key of the resource.
+// Deauthorize revokes an authorization and returns the URI of the resource's new current key.
 func (c *Client) Deauthorize(ctx context.Context, authorization wire.URI) (wire.URI, error) {
 	r, err := c.do(ctx, &wire.Request{Op: wire.OpDeleteAuthorization, Object: authorization})
 	if err != nil {
@@ -246,7 +271,7 @@ func (c *Client) Deauthorize(ctx context.Context, authorization wire.URI) (wire.
 	return r.Current, nil
 }
 
-// do sends a request, a second time if the session ended before the answer came.
+// do sends a request, and retries once if the session ends before the response arrives.
 func (c *Client) do(ctx context.Context, r *wire.Request) (*wire.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
@@ -256,10 +281,10 @@ func (c *Client) do(ctx context.Context, r *wire.Request) (*wire.Response, error
 		if err != nil {
 			return nil, err
 		}
-		response, err := s.ask(ctx, r)
+		response, err := c.sendRequest(ctx, s, r)
 		switch {
 		case err == nil && response.Status == wire.StatusReset:
-			s.end(ErrReset)
+			s.End(ErrReset)
 			err = response.Err()
 		case err == nil && response.Err() != nil:
 			return nil, fmt.Errorf("kms: %s: %w", r.Op, response.Err())
@@ -267,7 +292,7 @@ func (c *Client) do(ctx context.Context, r *wire.Request) (*wire.Response, error
 			return response, nil
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("kms: %s: %w", r.Op, ctx.Err())
-		case errors.Is(err, errUnwritten):
+		case errors.Is(err, errEncode):
 			return nil, err
 		}
 		if attempt == 1 {
@@ -276,7 +301,7 @@ func (c *Client) do(ctx context.Context, r *wire.Request) (*wire.Response, error
 	}
 }
 
-// connect returns a session that is open and whose token is good.
+// connect returns an authenticated session, renewing or replacing the current one as needed.
 func (c *Client) connect(ctx context.Context) (*session, error) {
 	select {
 	case <-c.connecting:
@@ -290,23 +315,23 @@ func (c *Client) connect(ctx context.Context) (*session, error) {
 	if closed {
 		return nil, ErrClosed
 	}
-	if live != nil && live.alive() {
+	if live != nil && live.Err() == nil {
 		if c.cfg.Now().Before(live.renewAt()) {
 			return live, nil
 		}
-		if err := c.renew(ctx, live); err == nil {
+		if err := c.renewSession(ctx, live); err == nil {
 			return live, nil
 		}
-		live.end(ErrReset) // it lasts no longer; or the token is not taken, and a new session says why
+		live.End(ErrReset) // maximum lifetime or a rejected token; a new session reports the latter
 	}
-	s, err := c.open(ctx)
+	s, err := c.openSession(ctx)
 	if err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		s.end(ErrClosed)
+		s.End(ErrClosed)
 		return nil, ErrClosed
 	}
 	c.live = s
