@@ -38,11 +38,22 @@ func LoadSeed(path string) (Seed, error) {
 	if err != nil {
 		return Seed{}, fmt.Errorf("token: seed: %w", err)
 	}
-	var s Seed
-	if n, err := hex.Decode(s.b[:], []byte(text)); err != nil || n != len(s.b) || len(text) != 2*len(s.b) {
+	s, err := ParseSeed([]byte(text))
+	if err != nil {
 		return Seed{}, fmt.Errorf("token: seed: %s does not hold 64 hexadecimal digits; restore it or remove it to get a new one (links and tokens made before stop working)", path)
 	}
 	return s, nil
+}
+
+// ParseSeed decodes a seed from 64 hexadecimal digits. The error never quotes the input.
+func ParseSeed(digits []byte) (Seed, error) {
+	var s Seed
+	if len(digits) == hex.EncodedLen(len(s.b)) {
+		if _, err := hex.Decode(s.b[:], digits); err == nil {
+			return s, nil
+		}
+	}
+	return Seed{}, errors.New("want 64 hexadecimal digits")
 }
 
 // Derive returns the seed for one purpose; seeds of different purposes say nothing about each other (RFC 5869).
