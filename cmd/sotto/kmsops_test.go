@@ -37,7 +37,7 @@ func (l *kmsLab) officer(name string, as ...string) string {
 // service returns the client of a plaintext service that has an account.
 func (l *kmsLab) service(name, kind, keyFile string) *client.Client {
 	l.t.Helper()
-	seed, err := token.LoadSeed(keyFile)
+	contents, err := os.ReadFile(keyFile)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func (l *kmsLab) service(name, kind, keyFile string) *client.Client {
 		l.t.Fatal(err)
 	}
 	cfg := client.Config{Domain: l.domain, Roots: roots, Dial: l.socket, Client: name}
-	if cfg.Key, cfg.Token, err = client.Service(l.domain, name, kind, seed); err != nil {
+	if cfg.Key, cfg.Token, err = client.ServiceCredentials(l.domain, name, kind, contents); err != nil {
 		l.t.Fatal(err)
 	}
 	c, err := client.New(cfg)
