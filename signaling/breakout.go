@@ -3,53 +3,40 @@ package signaling
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"strconv"
 	"time"
 
+	"github.com/sotto-edge/sotto/signaling/internal/breakout"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Breakout rooms are places of one room: the session, its tracks and its connection stay when somebody goes from one to another. What
-// one is told depends on where one is. The media side has a circle for each place (sfu.Endpoint.SetCircle).
+// Breakout ids with a special meaning.
 const (
-	mainRoom   = ""  // where everybody begins
-	everywhere = "*" // for what concerns all places
+	mainRoom   = breakout.Main
+	everywhere = "*" // as the audience of an event: the main room and all breakouts
 )
 
-// longestBreakout bounds the timer, in seconds.
-const longestBreakout = 24 * 60 * 60
+// maxBreakoutSeconds limits the timer that closes the breakouts.
+const maxBreakoutSeconds = 24 * 60 * 60
 
-// breakouts are the places beside the main room. They are guarded by the room's lock.
-type breakouts struct {
-	rooms    []wire.Breakout   // their members are looked up when they are told
-	count    int               // rooms that there ever were: their ids are not used again
-	sent     map[string]string // where a host has sent whom, by the holders of passes: who comes back goes there
-	endsAt   time.Time
-	recall   *time.Timer // nil: none is set
-	recallID int         // counts timers: one that was too late to be stopped finds another number
+// roomBreakouts opens and closes the breakouts of one room and moves participants between them. A
+// move keeps the session, its tracks and its connection; it changes which events the session
+// receives, and its group in the SFU (sfu.Endpoint.SetCircle). The room's lock guards the state.
+type roomBreakouts struct {
+	room    *room
+	set     breakout.Set
+	timer   *time.Timer // closes the breakouts; nil if none is set
+	timerID int         // identifies the current timer, so that one that fired late does nothing
 }
 
-func (b *breakouts) has(place string) bool {
-	return slices.ContainsFunc(b.rooms, func(x wire.Breakout) bool { return x.ID == place })
-}
-
-// assign notes where a host has sent the holder of a pass.
-func (b *breakouts) assign(holder, place string) {
-	if b.sent == nil {
-		b.sent = map[string]string{}
-	}
-	b.sent[holder] = place
-}
-
-func (sess *Session) openBreakouts(ctx context.Context, q *wire.BreakoutOpen) (wire.Reply, *wire.Error) {
-	if refusal := sess.mayModerate(ctx); refusal != nil {
+func (b *roomBreakouts) open(ctx context.Context, sess *Session, q *wire.BreakoutOpen) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
 	if len(q.Rooms) == 0 {
 		return nil, refuse(wire.BadRequest, "field rooms is empty", "")
 	}
-	if refusal := soon(q.Seconds); refusal != nil {
+	if refusal := validateSeconds(q.Seconds); refusal != nil {
 		return nil, refusal
 	}
 	names := make([]string, len(q.Rooms))
@@ -59,101 +46,79 @@ func (sess *Session) openBreakouts(ctx context.Context, q *wire.BreakoutOpen) (w
 			return nil, refusal
 		}
 	}
-	r := sess.room
+	r := b.room
 	r.mu.Lock()
-	if sess.ended { // the meeting may be over, and nobody would stop its timer
+	if sess.ended { // the meeting may be over, and then nothing would stop the timer
 		r.mu.Unlock()
 		return nil, sessionGone()
 	}
-	if len(r.beside.rooms) > 0 {
+	if b.set.Active() {
 		r.mu.Unlock()
-		return nil, refuse(wire.Conflict, "there are breakout rooms already", "call everybody back first")
+		return nil, refuse(wire.Conflict, "breakout rooms are already open", "close them first")
 	}
 	ok := &wire.BreakoutOpenOK{}
-	going := map[*Session]string{}
+	moves := map[*Session]string{}
 	for i, plan := range q.Rooms {
-		r.beside.count++
-		b := wire.Breakout{ID: "b" + strconv.Itoa(r.beside.count), Name: names[i]}
-		r.beside.rooms = append(r.beside.rooms, b)
+		breakoutID := b.set.Add(names[i])
 		for _, id := range plan.Participants {
 			if m := r.find(id); m != nil && m.broadcast == nil {
-				going[m] = b.ID
+				moves[m] = breakoutID
 			} else {
 				ok.Missing = append(ok.Missing, id)
 			}
 		}
 	}
-	r.callBackIn(sess.svc, q.Seconds)
+	b.setTimer(q.Seconds)
 	r.mu.Unlock()
-	refusal := sess.svc.usher(ctx, r, going)
-	sess.svc.log.Info("signaling: breakout rooms opened", slog.String("room", r.id), slog.Int("rooms", len(names)), slog.Int("participants", len(going)))
+	refusal := b.moveSessions(ctx, moves)
+	r.log.Info("signaling: breakout rooms opened", slog.String("room", r.id), slog.Int("rooms", len(names)), slog.Int("participants", len(moves)))
 	if refusal != nil {
 		return nil, refusal
 	}
 	return ok, nil
 }
 
-func (sess *Session) closeBreakouts(ctx context.Context, q *wire.BreakoutClose) (wire.Reply, *wire.Error) {
-	if refusal := sess.mayModerate(ctx); refusal != nil {
+func (b *roomBreakouts) close(ctx context.Context, sess *Session, q *wire.BreakoutClose) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := soon(q.Seconds); refusal != nil {
+	if refusal := validateSeconds(q.Seconds); refusal != nil {
 		return nil, refusal
 	}
-	r := sess.room
+	r := b.room
 	r.mu.Lock()
 	if sess.ended {
 		r.mu.Unlock()
 		return nil, sessionGone()
 	}
-	open := len(r.beside.rooms) > 0
-	if open && q.Seconds > 0 {
-		r.callBackIn(sess.svc, q.Seconds)
-		r.tellBreakouts()
+	active := b.set.Active()
+	if active && q.Seconds > 0 {
+		b.setTimer(q.Seconds)
+		b.notifyAll()
 	}
 	r.mu.Unlock()
-	if !open {
-		return nil, refuse(wire.Conflict, "there are no breakout rooms", "")
+	if !active {
+		return nil, refuse(wire.Conflict, "no breakout rooms are open", "")
 	}
 	if q.Seconds == 0 {
-		if refusal := sess.svc.callBack(ctx, r); refusal != nil {
+		if refusal := b.closeNow(ctx); refusal != nil {
 			return nil, refusal
 		}
 	}
 	return &wire.BreakoutCloseOK{}, nil
 }
 
-func soon(seconds int) *wire.Error {
-	if seconds < 0 || seconds > longestBreakout {
-		return refuse(wire.BadRequest, "field seconds: want a number up to "+strconv.Itoa(longestBreakout), "")
+func validateSeconds(seconds int) *wire.Error {
+	if seconds < 0 || seconds > maxBreakoutSeconds {
+		return refuse(wire.BadRequest, "field seconds: want a number up to "+strconv.Itoa(maxBreakoutSeconds), "")
 	}
 	return nil
 }
 
-func (sess *Session) moveToBreakout(ctx context.Context, q *wire.BreakoutMove) (wire.Reply, *wire.Error) {
-	host := sess.mayModerate(ctx) == nil
-	r := sess.room
-	r.mu.Lock()
-	target := sess
-	if q.Participant != "" {
-		target = r.find(q.Participant)
-	}
-	refusal := func() *wire.Error {
-		switch {
-		case target == nil || target.broadcast != nil:
-			return refuse(wire.NotFound, "there is no such participant", "")
-		case q.Room != mainRoom && !r.beside.has(q.Room):
-			return refuse(wire.NotFound, "there is no such breakout room", "")
-		case host:
-			return nil
-		case target != sess || q.Room != mainRoom && r.beside.sent[sess.principal.pass.Holder] != q.Room:
-			return refuse(wire.Forbidden, "only a host may do that", "ask a host to move you")
-		}
-		return nil
-	}()
-	r.mu.Unlock()
+func (b *roomBreakouts) move(ctx context.Context, sess *Session, q *wire.BreakoutMove) (wire.Reply, *wire.Error) {
+	target, refusal := b.checkMove(sess, q, sess.authorizeModeration(ctx) == nil)
 	if refusal == nil {
-		refusal = sess.svc.usher(ctx, r, map[*Session]string{target: q.Room})
+		refusal = b.moveSessions(ctx, map[*Session]string{target: q.Room})
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -161,161 +126,173 @@ func (sess *Session) moveToBreakout(ctx context.Context, q *wire.BreakoutMove) (
 	return &wire.BreakoutMoveOK{}, nil
 }
 
-// usher has sessions go to other places, and tells everybody once they are there.
-func (s *Service) usher(ctx context.Context, r *room, going map[*Session]string) (refusal *wire.Error) {
-	for sess, place := range going {
-		if err := sess.goTo(ctx, place); err != nil && err.Code != wire.NotFound { // who is gone, is gone; the others are to arrive all the same
+// checkMove returns the session that a request moves, if the sender may move it.
+func (b *roomBreakouts) checkMove(sess *Session, q *wire.BreakoutMove, moderator bool) (*Session, *wire.Error) {
+	b.room.mu.Lock()
+	defer b.room.mu.Unlock()
+	target := sess
+	if q.Participant != "" {
+		target = b.room.find(q.Participant)
+	}
+	switch {
+	case target == nil || target.broadcast != nil:
+		return nil, refuse(wire.NotFound, "participant not found", "")
+	case !b.set.Exists(q.Room):
+		return nil, refuse(wire.NotFound, "breakout room not found", "")
+	case moderator:
+	case target != sess || q.Room != mainRoom && q.Room != b.set.Assignment(sess.principal.Person()):
+		return nil, refuse(wire.Forbidden, "only a host may do that", "ask a host to move you")
+	}
+	return target, nil
+}
+
+// restoreAssignment moves a participant who has rejoined back to the assigned breakout.
+func (b *roomBreakouts) restoreAssignment(ctx context.Context, sess *Session) {
+	b.room.mu.Lock()
+	breakoutID := b.set.Assignment(sess.principal.Person())
+	b.room.mu.Unlock()
+	if breakoutID != mainRoom {
+		_ = b.moveSessions(ctx, map[*Session]string{sess: breakoutID}) // on failure the session stays in the main room
+	}
+}
+
+// closeNow closes the breakouts and moves all participants to the main room.
+func (b *roomBreakouts) closeNow(ctx context.Context) *wire.Error {
+	r := b.room
+	r.mu.Lock()
+	b.setTimer(0)
+	b.set.CloseAll()
+	moves := map[*Session]string{}
+	for _, m := range r.seated {
+		if m.breakoutID != mainRoom {
+			moves[m] = mainRoom
+		}
+	}
+	r.mu.Unlock()
+	return b.moveSessions(ctx, moves)
+}
+
+// moveSessions moves each session to its breakout and then announces the new state. A failed move
+// does not stop the others, and a session that has ended is no error.
+func (b *roomBreakouts) moveSessions(ctx context.Context, moves map[*Session]string) (refusal *wire.Error) {
+	for sess, breakoutID := range moves {
+		if err := b.moveSession(ctx, sess, breakoutID); err != nil && err.Code != wire.NotFound {
 			refusal = err
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tellBreakouts()
+	b.room.mu.Lock()
+	defer b.room.mu.Unlock()
+	b.notifyAll()
 	return refusal
 }
 
-// goTo moves the session: first its media, so that nobody is heard where they are not seen, then what it is told.
-func (sess *Session) goTo(ctx context.Context, place string) *wire.Error {
-	endpoint, done, refusal := sess.turnToMute(ctx) // one move at a time, and no change of a track between its halves
+// moveSession moves the media first and the roster entry second, so that a participant is never
+// audible in a breakout whose roster no longer lists them.
+func (b *roomBreakouts) moveSession(ctx context.Context, sess *Session, breakoutID string) *wire.Error {
+	endpoint, unlock, refusal := sess.media.lockEndpoint(ctx) // no other move or mute between the two steps
 	if refusal != nil {
 		return refusal
 	}
-	defer done()
-	for astray := false; ; astray = true {
-		if err := ended(endpoint.SetCircle(ctx, place)); err != nil {
-			return sess.svc.public(err, "go to another room")
+	defer unlock()
+	for rollback := false; ; rollback = true {
+		if err := ignoreGone(endpoint.SetCircle(ctx, breakoutID)); err != nil {
+			return b.room.svc.public(err, "move the participant")
 		}
-		if sess.arrive(place, astray) {
+		if b.commitMove(sess, breakoutID, rollback) {
 			return nil
 		}
-		place = mainRoom
+		breakoutID = mainRoom
 	}
 }
 
-// arrive is the second half of a move. It fails where there is no such place any more: everybody was called back while this one was
-// still on the way. One who is astray has been there, as far as media goes, and nobody sends them anything any more: wherever they
-// were all the time, they come anew.
-func (sess *Session) arrive(place string, astray bool) bool {
-	r := sess.room
+// commitMove updates the rosters after the media has moved. It reports false if the breakout closed
+// in the meantime. The rollback that follows is announced even if the session never left the main
+// room's roster, because the SFU has dropped its subscriptions.
+func (b *roomBreakouts) commitMove(sess *Session, breakoutID string, rollback bool) bool {
+	r := b.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch {
-	case sess.ended || sess.place == place && !astray:
+	if sess.ended || sess.breakoutID == breakoutID && !rollback {
 		return true
-	case place == mainRoom:
-	case !r.beside.has(place):
+	}
+	if !b.set.Exists(breakoutID) {
 		return false
-	default:
-		r.beside.assign(sess.principal.pass.Holder, place)
 	}
-	from := sess.place
-	sess.place = place
-	r.silence(from, sess)
+	b.set.Assign(sess.principal.Person(), breakoutID)
+	from := sess.breakoutID
+	sess.breakoutID = breakoutID
+	r.clearSpeaker(from, sess)
 	r.report(from, sess, &wire.Left{Participant: string(sess.participant), Reason: wire.LeftMoved})
-	sess.introduce()
-	sess.tell(&wire.Moved{Room: place, Roster: r.roster(place)})
-	if who := r.speakers[place]; who != "" {
-		sess.tell(&wire.Speaker{Participant: who})
+	sess.announceJoin()
+	sess.sendEvent(&wire.Moved{Room: breakoutID, Roster: r.roster(breakoutID)})
+	if speaker := r.speakers[breakoutID]; speaker != "" {
+		sess.sendEvent(&wire.Speaker{Participant: speaker})
 	}
-	if r.cast != nil {
-		for _, t := range sess.tracks {
-			r.cast.left = append(r.cast.left, t.ID)
-		}
-	}
-	r.recast()
+	r.broadcast.invalidateTracks(sess.media.tracks)
 	return true
 }
 
-// callBackIn sets, or ends, the timer of the breakout rooms. The lock is held.
-func (r *room) callBackIn(s *Service, seconds int) {
-	b := &r.beside
-	if b.recall != nil && b.recall.Stop() {
-		s.work.Done()
+// setTimer schedules closeNow; 0 seconds cancels it. The room's lock is held.
+func (b *roomBreakouts) setTimer(seconds int) {
+	r := b.room
+	if b.timer != nil && b.timer.Stop() {
+		r.svc.work.Done()
 	}
-	b.recall, b.endsAt = nil, time.Time{}
-	b.recallID++
+	b.timer = nil
+	b.timerID++
+	b.set.SetDeadline(time.Time{})
 	if seconds == 0 {
 		return
 	}
-	this, life := b.recallID, time.Duration(seconds)*time.Second
-	b.endsAt = time.Now().Add(life)
-	s.work.Add(1)
-	b.recall = time.AfterFunc(life, func() {
-		defer s.work.Done()
+	timerID, delay := b.timerID, time.Duration(seconds)*time.Second
+	b.set.SetDeadline(time.Now().Add(delay))
+	r.svc.work.Add(1)
+	b.timer = time.AfterFunc(delay, func() {
+		defer r.svc.work.Done()
 		r.mu.Lock()
-		due := b.recallID == this
-		if due {
-			b.recall = nil
+		current := b.timerID == timerID
+		if current {
+			b.timer = nil
 		}
 		r.mu.Unlock()
-		if due {
+		if current {
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 			defer cancel()
-			_ = s.callBack(ctx, r) // what failed is logged
+			_ = b.closeNow(ctx) // failures are logged
 		}
 	})
 }
 
-// callBack ends the breakout rooms, and has everybody come to the main one.
-func (s *Service) callBack(ctx context.Context, r *room) *wire.Error {
-	r.mu.Lock()
-	r.callBackIn(s, 0)
-	r.beside.rooms, r.beside.sent = nil, nil
-	going := map[*Session]string{}
-	for _, m := range r.seated {
-		if m.place != mainRoom {
-			going[m] = mainRoom
-		}
+// describe returns the breakouts; only hosts see the members. The room's lock is held.
+func (b *roomBreakouts) describe(forHost bool) wire.BreakoutState {
+	state := b.set.Describe()
+	if !forHost {
+		return state
 	}
-	r.mu.Unlock()
-	return s.usher(ctx, r, going)
-}
-
-// comeBack has somebody who has lost a seat go to where a host had sent them.
-func (sess *Session) comeBack(ctx context.Context) {
-	r := sess.room
-	r.mu.Lock()
-	place := r.beside.sent[sess.principal.pass.Holder]
-	there := place != mainRoom && r.beside.has(place)
-	r.mu.Unlock()
-	if there {
-		_ = sess.svc.usher(ctx, r, map[*Session]string{sess: place}) // the main room will do
-	}
-}
-
-// besides describes the breakout rooms; to hosts with who is in them. The lock is held.
-func (r *room) besides(host bool) wire.BreakoutState {
-	st := wire.BreakoutState{Rooms: slices.Clone(r.beside.rooms)}
-	if !r.beside.endsAt.IsZero() {
-		st.EndsAt = r.beside.endsAt.UnixMilli()
-	}
-	if !host {
-		return st
-	}
-	for i := range st.Rooms {
-		for _, m := range r.seated {
-			if m.place == st.Rooms[i].ID {
-				st.Rooms[i].Members = append(st.Rooms[i].Members, wire.BreakoutMember{Participant: string(m.participant), Name: m.name})
+	for i := range state.Rooms {
+		for _, m := range b.room.seated {
+			if m.breakoutID == state.Rooms[i].ID {
+				state.Rooms[i].Members = append(state.Rooms[i].Members, wire.BreakoutMember{Participant: string(m.participant), Name: m.name})
 			}
 		}
 	}
-	return st
+	return state
 }
 
-// tellBreakouts says which breakout rooms there are. The lock is held.
-func (r *room) tellBreakouts() {
-	r.tellMembers()
-	body, ok := r.encode(&wire.Breakouts{Breakouts: r.besides(false)})
-	for _, m := range r.seated {
+// notifyAll sends the state of the breakouts to all participants. The room's lock is held.
+func (b *roomBreakouts) notifyAll() {
+	b.notifyHosts()
+	body, ok := b.room.encode(&wire.Breakouts{Breakouts: b.describe(false)})
+	for _, m := range b.room.seated {
 		if ok && m.principal.Role != wire.RoleHost {
-			m.add(body, true)
+			m.enqueueEvent(body, true)
 		}
 	}
 }
 
-// tellMembers says who is in which breakout room, which concerns hosts alone. The lock is held.
-func (r *room) tellMembers() {
-	if len(r.hosts()) > 0 {
-		r.tellHosts(&wire.Breakouts{Breakouts: r.besides(true)})
+// notifyHosts sends the state of the breakouts, with members, to the hosts. The room's lock is held.
+func (b *roomBreakouts) notifyHosts() {
+	if len(b.room.hosts()) > 0 {
+		b.room.sendToHosts(&wire.Breakouts{Breakouts: b.describe(true)})
 	}
 }

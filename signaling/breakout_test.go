@@ -214,7 +214,7 @@ func TestBreakoutTimerOfNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		policy := &interrupted{}
 		w := newWorld(t, func(c *Config) { c.Policy = policy })
-		for _, q := range []wire.Request{plan(longestBreakout, []*client{}), &wire.BreakoutClose{Seconds: longestBreakout}} {
+		for _, q := range []wire.Request{plan(maxBreakoutSeconds, []*client{}), &wire.BreakoutClose{Seconds: maxBreakoutSeconds}} {
 			host := w.member("Host", true)
 			if _, ends := q.(*wire.BreakoutClose); ends {
 				must[*wire.BreakoutOpenOK](host, plan(0, []*client{}))
@@ -259,7 +259,7 @@ func TestBreakoutTimer(t *testing.T) {
 		synctest.Wait()
 		unseen[*wire.Moved](a)
 		must[*wire.BreakoutOpenOK](host, plan(600, []*client{a})) // and a timer does not keep a room that everybody has left
-		for _, q := range []*wire.BreakoutOpen{{}, plan(-1, []*client{a}), plan(longestBreakout+1, []*client{a}), {Rooms: []wire.BreakoutPlan{{Name: "\n"}}}} {
+		for _, q := range []*wire.BreakoutOpen{{}, plan(-1, []*client{a}), plan(maxBreakoutSeconds+1, []*client{a}), {Rooms: []wire.BreakoutPlan{{Name: "\n"}}}} {
 			host.refused(wire.BadRequest, q)
 		}
 	})

@@ -2,49 +2,55 @@ package signaling
 
 import (
 	"context"
-	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/internal/broadcast"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// A broadcast is what viewers without a seat are shown of a room: one picture and the sound that belongs to it, chosen here.
-//
-// A stream that came by WHIP and is live is shown whole, the newest before older ones, so that a publisher who starts anew is followed
-// at once. Without one it is the meeting that is shown: the newest shared screen, or the camera of who spoke last, or a host's, or the
-// first; with everybody's microphone. What is chosen changes without a word to the viewers' clients.
-//
-// Nobody is watched in secret: as long as there are viewers, the broadcast has a seat of its own in the roster. A host who removes it
-// sends the viewers away, and no more are let in while the meeting lasts.
-type broadcast struct {
-	seat *Session
-	kick chan struct{} // holds one element when there may be something else to show
-	quit chan struct{} // closed for the director to end …
-	over chan struct{} // … and by it
-
-	// Guarded by the room's lock.
-	viewers map[sfu.ParticipantID]*viewer
-	picture string   // the track that is shown
-	left    []string // tracks that the media side has taken from the viewers, because their owner went to another place
-}
-
-// viewer is one of them.
-type viewer struct {
-	id       sfu.ParticipantID
-	gone     chan struct{}
-	cast     *broadcast
-	endpoint Endpoint        // guarded by the room's lock; nil until it has joined
-	ended    bool            // guarded by the room's lock
-	shown    map[string]bool // the director's
-}
-
-// broadcastName is what the roster calls it.
+// broadcastName is the name of a broadcast's roster entry.
 const broadcastName = "Broadcast"
 
-// Watch lets a viewer that offers see the room's broadcast.
+// roomBroadcast serves the WHEP viewers of one room. Package broadcast selects their tracks, and a
+// change of selection needs no renegotiation.
+//
+// Participants always know that they are watched: while there are viewers, the broadcast has an
+// entry in the roster. Removing that entry disconnects the viewers and keeps new ones out for the
+// rest of the meeting. The room's lock guards the state.
+type roomBroadcast struct {
+	room     *room
+	state    broadcast.State
+	audience *audience // nil without viewers
+}
+
+// audience is the viewers of one broadcast, from the first one's arrival to the last one's
+// departure, with the goroutine that updates their subscriptions.
+type audience struct {
+	session *Session      // the roster entry
+	refresh chan struct{} // holds one element when the selection may have changed
+	quit    chan struct{} // closed to stop the goroutine
+	done    chan struct{} // closed when it has stopped
+
+	viewers map[sfu.ParticipantID]*viewer // guarded by the room's lock
+}
+
+// viewer is one WHEP client.
+type viewer struct {
+	id            sfu.ParticipantID
+	gone          chan struct{}
+	audience      *audience
+	subscriptions broadcast.Subscriptions // owned by the audience's goroutine
+
+	// Guarded by the room's lock.
+	endpoint Endpoint // nil until it has joined the conference
+	ended    bool
+}
+
+// Watch adds a viewer to the room's broadcast and returns the answer to its offer.
 func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Offer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -52,107 +58,131 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if err != nil {
 		return nil, nil, err
 	}
-	room, v, refusal := s.admitViewer(p)
+	room, refusal := s.enter(p.Room)
 	if refusal != nil {
+		return nil, nil, refusal
+	}
+	b := &room.broadcast
+	v, refusal := b.addViewer()
+	if refusal != nil {
+		s.exit(room)
 		return nil, nil, refusal
 	}
 	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{Participant: v.id, Offer: r.Offer})
 	if err != nil {
-		room.dismiss(s, v)
-		return nil, nil, s.public(err, "take the offer")
+		b.removeViewer(v)
+		return nil, nil, s.public(err, "accept the offer")
 	}
-	if !room.seat(v, endpoint) {
-		s.releaseViewer(v, endpoint)
+	if !b.attachEndpoint(v, endpoint) {
+		b.closeEndpoint(v, endpoint)
 		return nil, nil, refuse(wire.RoomClosed, "the broadcast was ended", "")
 	}
 	s.counters.views.Add(1)
-	s.log.Info("signaling: viewer came", slog.String("room", room.id), slog.String("viewer", string(v.id)),
+	s.log.Info("signaling: viewer joined", slog.String("room", room.id), slog.String("viewer", string(v.id)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))
 	return &Stream{
-		svc: s, id: string(v.id), ice: ice, endpoint: endpoint, done: v.gone, close: func() { room.dismiss(s, v) },
+		svc: s, id: string(v.id), ice: ice, endpoint: endpoint, done: v.gone, close: func() { b.removeViewer(v) },
 	}, answer, nil
 }
 
-// admitViewer reserves a place, and begins the broadcast for the first one.
-func (s *Service) admitViewer(p Principal) (*room, *viewer, *wire.Error) {
-	r, refusal := s.enter(p.Room)
-	if refusal != nil {
-		return nil, nil, refusal
+// addViewer reserves a slot for a viewer, and starts the broadcast for the first one. On success
+// the viewer owns the caller's reference to the room.
+func (b *roomBroadcast) addViewer() (*viewer, *wire.Error) {
+	s := b.room.svc
+	if _, refusal := s.enter(b.room.id); refusal != nil { // the reference of a new roster entry
+		return nil, refusal
 	}
-	if _, refusal = s.enter(p.Room); refusal != nil { // for the broadcast's seat
-		s.exit(r)
-		return nil, nil, refusal
-	}
-	v := &viewer{id: sfu.ParticipantID(id.New("v_")), gone: make(chan struct{}), shown: map[string]bool{}}
-	b, fresh, refusal := r.reserveViewer(s, v)
-	if !fresh {
-		s.exit(r)
+	v := &viewer{id: sfu.ParticipantID(id.New("v_")), gone: make(chan struct{}), subscriptions: broadcast.Subscriptions{}}
+	started, refusal := b.reserveSlot(v)
+	if !started {
+		s.exit(b.room)
 	}
 	if refusal != nil {
-		s.exit(r)
-		return nil, nil, refusal
+		return nil, refusal
 	}
 	s.viewers.Add(1)
-	if fresh {
-		s.register(b.seat)
-		go r.conduct(s, b) // waited for by the end of the seat
+	if started {
+		s.register(v.audience.session)
+		go b.updateViewers(v.audience) // stop waits for it
 	}
-	return r, v, nil
+	return v, nil
 }
 
-func (r *room) reserveViewer(s *Service, v *viewer) (b *broadcast, fresh bool, refusal *wire.Error) {
+func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Error) {
+	r := b.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case r.closed:
-		return nil, false, refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
-	case r.unwatched:
-		return nil, false, refuse(wire.RoomClosed, "a host has ended the broadcast", "")
-	case r.cast != nil && len(r.cast.viewers) >= s.cfg.Viewers:
-		return nil, false, &wire.Error{Code: wire.RoomFull, Message: "there are too many viewers", Hint: "try again later", RetryAfterMs: 10000}
+		return false, refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+	case b.state.Blocked():
+		return false, refuse(wire.RoomClosed, "a host has ended the broadcast", "")
+	case b.audience != nil && len(b.audience.viewers) >= r.svc.cfg.Viewers:
+		return false, &wire.Error{Code: wire.RoomFull, Message: "too many viewers", Hint: "try again later", RetryAfterMs: 10000}
 	}
-	if b = r.cast; b == nil {
-		b = &broadcast{
-			kick: make(chan struct{}, 1), quit: make(chan struct{}), over: make(chan struct{}), viewers: map[sfu.ParticipantID]*viewer{},
+	if started = b.audience == nil; started {
+		p := Principal{Room: r.id, Role: wire.RoleParticipant, pass: Pass{Holder: id.New("h_")}}
+		sess := newDirectSession(r, p, broadcastName, &StreamRequest{Client: "whep"})
+		b.audience = &audience{
+			session: sess, refresh: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
+			viewers: map[sfu.ParticipantID]*viewer{},
 		}
-		b.seat = s.direct(r, Principal{Room: r.id, Role: wire.RoleParticipant, pass: Pass{Holder: id.New("h_")}}, broadcastName, &StreamRequest{Client: "whep"})
-		b.seat.broadcast = b
-		b.seat.seated = true
-		r.cast, fresh = b, true
-		r.members[b.seat.participant] = b.seat
-		r.seated = append(r.seated, b.seat)
-		b.seat.introduce()
+		sess.broadcast, sess.seated = b.audience, true
+		r.members[sess.participant] = sess
+		r.seated = append(r.seated, sess)
+		sess.announceJoin()
 	}
-	b.viewers[v.id], v.cast = v, b
-	return b, fresh, nil
+	b.audience.viewers[v.id], v.audience = v, b.audience
+	return started, nil
 }
 
-// seat lets a viewer be shown what there is. It fails when the viewer was sent away meanwhile.
-func (r *room) seat(v *viewer, e Endpoint) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// attachEndpoint starts sending to a viewer. It reports false if the viewer was already removed.
+func (b *roomBroadcast) attachEndpoint(v *viewer, e Endpoint) bool {
+	b.room.mu.Lock()
+	defer b.room.mu.Unlock()
 	if v.ended {
 		return false
 	}
 	v.endpoint = e
-	r.recast()
+	b.refreshProgram()
 	return true
 }
 
-// recast has the director look again. The room's lock is held.
-func (r *room) recast() {
-	if r.cast == nil {
+// refreshProgram schedules a new selection of tracks. The room's lock is held.
+func (b *roomBroadcast) refreshProgram() {
+	if b.audience == nil {
 		return
 	}
 	select {
-	case r.cast.kick <- struct{}{}:
+	case b.audience.refresh <- struct{}{}:
 	default:
 	}
 }
 
-// dismiss lets a viewer go, and ends the broadcast with the last one. The first call counts; later ones return at once. The broadcast
-// forgets a viewer when nothing else is left of it: who ends the broadcast waits for those alone that it knows.
-func (r *room) dismiss(s *Service, v *viewer) {
+// invalidateTracks schedules a new selection after the tracks' publisher has changed breakouts. The
+// room's lock is held.
+func (b *roomBroadcast) invalidateTracks(tracks []*wire.Track) {
+	if b.audience == nil {
+		return
+	}
+	for _, t := range tracks {
+		b.state.Invalidate(t.ID)
+	}
+	b.refreshProgram()
+}
+
+// transportEnded removes the viewer with that id, if there is one. The room's lock is held.
+func (b *roomBroadcast) transportEnded(id sfu.ParticipantID) {
+	if b.audience != nil && b.audience.viewers[id] != nil {
+		go b.removeViewer(b.audience.viewers[id]) // stop waits for it
+	}
+}
+
+// removeViewer disconnects a viewer, and ends the broadcast after the last one. Repeated calls
+// return at once. The viewer stays in the audience until its resources are released, because stop
+// waits only for the viewers listed there.
+func (b *roomBroadcast) removeViewer(v *viewer) {
+	r := b.room
 	r.mu.Lock()
 	if v.ended {
 		r.mu.Unlock()
@@ -163,188 +193,114 @@ func (r *room) dismiss(s *Service, v *viewer) {
 	v.endpoint = nil
 	r.mu.Unlock()
 	if endpoint != nil {
-		s.releaseViewer(v, endpoint)
+		b.closeEndpoint(v, endpoint)
 	}
-	s.viewers.Add(-1)
-	s.exit(r) // the broadcast's seat holds the room still
-	b := v.cast
+	r.svc.viewers.Add(-1)
+	r.svc.exit(r) // the roster entry still holds a reference
 	r.mu.Lock()
-	delete(b.viewers, v.id)
-	last := len(b.viewers) == 0 && r.cast == b
-	if last {
-		r.cast = nil
-	}
+	delete(v.audience.viewers, v.id)
+	last := len(v.audience.viewers) == 0 && b.detachAudience(v.audience, false)
 	r.mu.Unlock()
 	if last {
-		b.seat.end(ending{reason: wire.LeftLeave})
+		v.audience.session.end(ending{reason: wire.LeftLeave})
 	}
 	close(v.gone)
 }
 
-func (s *Service) releaseViewer(v *viewer, e Endpoint) {
-	if err := e.Close(); err != nil {
-		s.log.Error("signaling: close an endpoint", slog.String("viewer", string(v.id)), slog.Any("error", err))
+// detachAudience closes an audience to new viewers and reports whether it was the current one. With
+// block set, no new broadcast may start. The room's lock is held.
+func (b *roomBroadcast) detachAudience(a *audience, block bool) bool {
+	if a == nil || a != b.audience {
+		return false
 	}
+	b.audience = nil
+	b.state.End(block)
+	return true
 }
 
-// finish sends all viewers away and waits for the director. It is the end of the broadcast's seat.
-func (b *broadcast) finish(r *room, s *Service) {
-	r.mu.Lock()
-	viewers := make([]*viewer, 0, len(b.viewers))
-	for _, v := range b.viewers {
-		viewers = append(viewers, v)
-	}
-	r.mu.Unlock()
+// stop disconnects all viewers of an audience whose roster entry has ended, and waits for its
+// goroutine.
+func (b *roomBroadcast) stop(a *audience) {
+	b.room.mu.Lock()
+	viewers := slices.Collect(maps.Values(a.viewers))
+	b.room.mu.Unlock()
 	for _, v := range viewers {
-		r.dismiss(s, v)
-		<-v.gone // somebody else may be at it
+		b.removeViewer(v)
+		<-v.gone // another goroutine may be removing it
 	}
-	close(b.quit)
-	<-b.over
+	close(a.quit)
+	<-a.done
 }
 
-// conduct is the director: it shows every viewer what is to be seen, and again when that changes.
-func (r *room) conduct(s *Service, b *broadcast) {
-	defer close(b.over)
+func (b *roomBroadcast) closeEndpoint(v *viewer, e Endpoint) {
+	if err := e.Close(); err != nil {
+		b.room.log.Error("signaling: closing an endpoint failed", slog.String("viewer", string(v.id)), slog.Any("error", err))
+	}
+}
+
+// updateViewers is the goroutine of an audience. It applies every new selection to all viewers.
+func (b *roomBroadcast) updateViewers(a *audience) {
+	defer close(a.done)
 	for {
 		select {
-		case <-b.quit:
+		case <-a.quit:
 			return
-		case <-b.kick:
+		case <-a.refresh:
 		}
-		type show struct {
-			v *viewer
-			e Endpoint
-		}
-		var shows []show
-		r.mu.Lock()
-		picture, tracks := r.program(b)
-		left := b.left
-		b.left = nil
-		for _, v := range b.viewers {
-			if v.endpoint != nil {
-				shows = append(shows, show{v, v.endpoint})
-			}
-		}
-		r.mu.Unlock()
-		for _, x := range shows {
-			for _, t := range left { // they may be back already
-				delete(x.v.shown, t)
-			}
-			if err := x.v.show(x.e, picture, tracks); err != nil {
-				_ = s.public(err, "show the broadcast")
+		program, endpoints := b.selectProgram(a)
+		for v, e := range endpoints {
+			if err := v.applyProgram(e, program); err != nil {
+				_ = b.room.svc.public(err, "update a viewer's subscriptions")
 			}
 		}
 	}
 }
 
-// program chooses the picture and all tracks that are shown. The room's lock is held.
-func (r *room) program(b *broadcast) (picture string, tracks []string) {
-	find := func(m *Session, sources ...wire.Source) *wire.Track {
-		for _, source := range sources {
-			for _, t := range m.tracks {
-				if t.Source == source && t.Live && !t.Muted {
-					return t
-				}
-			}
-		}
-		return nil
+// selectProgram returns the current selection and the endpoints of the viewers that receive it.
+func (b *roomBroadcast) selectProgram(a *audience) (broadcast.Program, map[*viewer]Endpoint) {
+	b.room.mu.Lock()
+	defer b.room.mu.Unlock()
+	if a != b.audience { // it is being stopped, and the state may belong to its successor
+		return broadcast.Program{}, nil
 	}
-	for i := len(r.seated) - 1; i >= 0; i-- { // a stream
-		m := r.seated[i]
-		if !m.direct || m.place != mainRoom || find(m, wire.Camera, wire.Screen, wire.Microphone, wire.ScreenAudio) == nil {
-			continue
-		}
-		for _, t := range m.tracks {
-			if t.Kind == wire.KindVideo && picture == "" {
-				picture = t.ID
-				tracks = append(tracks, t.ID)
-			}
-			if t.Kind == wire.KindAudio {
-				tracks = append(tracks, t.ID)
-			}
-		}
-		b.picture = picture
-		return picture, tracks
-	}
-	var screen, stage, before, host, first *wire.Track
-	for _, m := range r.seated {
-		if m.place != mainRoom {
-			continue
-		}
-		if t := find(m, wire.Screen); t != nil {
-			screen = t // the newest participant's
-		}
-		t := find(m, wire.Camera)
-		switch {
-		case t == nil:
-		case string(m.participant) == r.stage:
-			stage = t
-		case t.ID == b.picture:
-			before = t
-		case host == nil && m.principal.Role == wire.RoleHost:
-			host = t
-		case first == nil:
-			first = t
-		}
-		for _, t := range m.tracks {
-			if t.Kind == wire.KindAudio {
-				tracks = append(tracks, t.ID)
-			}
+	var publishers []broadcast.Publisher
+	for _, m := range b.room.seated {
+		if m.breakoutID == mainRoom {
+			publishers = append(publishers, broadcast.Publisher{
+				ID: string(m.participant), Host: m.principal.Role == wire.RoleHost, Stream: m.direct, Tracks: m.media.tracks,
+			})
 		}
 	}
-	for _, t := range []*wire.Track{screen, stage, before, host, first} {
-		if t != nil {
-			picture = t.ID
-			tracks = append(tracks, t.ID)
-			break
+	endpoints := make(map[*viewer]Endpoint, len(a.viewers))
+	for _, v := range a.viewers {
+		if v.endpoint != nil {
+			endpoints[v] = v.endpoint
 		}
 	}
-	b.picture = picture
-	return picture, tracks
+	return b.state.SelectProgram(publishers), endpoints
 }
 
-// show lets the viewer have these tracks and no others.
-func (v *viewer) show(e Endpoint, picture string, tracks []string) error {
+// applyProgram subscribes the viewer to the program's tracks and to no others.
+func (v *viewer) applyProgram(e Endpoint, program broadcast.Program) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	var off []sfu.TrackID
-	for t := range v.shown {
-		if !slices.Contains(tracks, t) {
-			off = append(off, sfu.TrackID(t))
-			delete(v.shown, t)
+	unsubscribe, subscribe := v.subscriptions.Reconcile(program)
+	if len(unsubscribe) > 0 {
+		if err := e.Unsubscribe(ctx, trackIDs(unsubscribe)); err != nil {
+			return ignoreGone(err)
 		}
 	}
-	if len(off) > 0 {
-		if err := e.Unsubscribe(ctx, off); err != nil {
-			return ended(err)
-		}
-	}
-	for _, t := range tracks {
-		if v.shown[t] {
-			continue
-		}
-		id := sfu.TrackID(t)
-		if t == picture { // before it is bound, so that it begins at the size that it is shown at
+	for _, track := range subscribe {
+		id := sfu.TrackID(track)
+		if track == program.Video { // before subscribing, so that the video starts at full resolution
 			if err := e.SetViews(ctx, []sfu.View{{Track: id, Width: 1920, Height: 1080, Pinned: true}}); err != nil {
-				return ended(err)
+				return ignoreGone(err)
 			}
 		}
-		switch err := ended(e.Subscribe(ctx, []sfu.TrackID{id})); {
-		case err != nil:
+		if err := ignoreGone(e.Subscribe(ctx, []sfu.TrackID{id})); err != nil {
 			return err
-		default:
-			v.shown[t] = true
 		}
+		v.subscriptions[track] = true
 	}
 	return nil
-}
-
-// ended takes away what is no fault: the track, or the viewer, was quicker.
-func ended(err error) error {
-	var e *wire.Error
-	if errors.As(err, &e) && (e.Code == wire.NotFound || e.Code == wire.SessionGone) {
-		return nil
-	}
-	return err
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -16,8 +15,8 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	if err := text.Lines(q.Text); err != nil {
-		return nil, refuse(wire.BadRequest, "field text: "+err.Error(), "")
+	if refusal := validateText(q.Text); refusal != nil {
+		return nil, refusal
 	}
 	r := sess.room
 	r.mu.Lock()
@@ -28,7 +27,7 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 		return nil, sessionGone()
 	case sess.principal.Role != wire.RoleCaptioner:
 		return nil, refuse(wire.Forbidden, "only a captioner may do that", "a host can make you one")
-	case q.Speaker != "" && (speaker == nil || speaker.place != sess.place):
+	case q.Speaker != "" && (speaker == nil || speaker.breakoutID != sess.breakoutID):
 		return nil, refuse(wire.NotFound, "there is no such participant", "leave the speaker out")
 	}
 	if !slices.Contains(sess.languages, language) {
@@ -42,8 +41,8 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 		From: string(sess.participant), Speaker: q.Speaker, Language: language, Passage: q.Passage, Text: q.Text, Final: q.Final,
 	})
 	for _, m := range r.seated {
-		if ok && m.reads == language && m.place == sess.place {
-			m.add(body, true)
+		if ok && m.reads == language && m.breakoutID == sess.breakoutID {
+			m.enqueueEvent(body, true)
 		}
 	}
 	return &wire.CaptionOK{}, nil

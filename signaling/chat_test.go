@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -63,19 +64,19 @@ func TestHistoryBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		a := w.member("Ada", false)
-		for i := range keptLines + 1 {
-			time.Sleep(time.Second / loudPerSecond)
+		for i := range chat.MaxMessages + 1 {
+			time.Sleep(time.Second / roomEventsPerSecond)
 			a.write(strconv.Itoa(i))
 		}
-		if got := a.texts(); len(got) != keptLines || got[0] != "1" {
+		if got := a.texts(); len(got) != chat.MaxMessages || got[0] != "1" {
 			t.Errorf("%d lines, the first %q", len(got), got[0])
 		}
 		long := strings.Repeat("x", wire.MaxChatBytes)
-		for range keptLineBytes/len(long) + 1 {
-			time.Sleep(time.Second / loudPerSecond)
+		for range chat.MaxBytes/len(long) + 1 {
+			time.Sleep(time.Second / roomEventsPerSecond)
 			a.write(long)
 		}
-		if got := a.texts(); len(got) != keptLineBytes/len(long) || got[0] != long {
+		if got := a.texts(); len(got) != chat.MaxBytes/len(long) || got[0] != long {
 			t.Errorf("%d long lines", len(got))
 		}
 		must[*wire.LeaveOK](a, &wire.Leave{})

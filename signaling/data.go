@@ -22,57 +22,57 @@ func (s *Service) mayHaveData(ctx context.Context, p Principal) (bool, error) {
 }
 
 // openData gives the client data channels after it has joined.
-func (sess *Session) openData(ctx context.Context) (wire.Reply, *wire.Error) {
-	if !sess.mayHaveData {
+func (m *mediaSession) openData(ctx context.Context) (wire.Reply, *wire.Error) {
+	if !m.dataAllowed {
 		return nil, refuse(wire.Forbidden, "there are no data channels for this participant", "limits.dataBytes of join.ok says so")
 	}
-	endpoint, done, refusal := sess.turnToMute(ctx) // they may be muted, from the moment on at which they are there
+	endpoint, unlock, refusal := m.lockEndpoint(ctx) // they may be muted, from the moment on at which they are there
 	if refusal != nil {
 		return nil, refusal
 	}
-	defer done()
+	defer unlock()
 	if err := endpoint.OpenData(ctx); err != nil {
-		return nil, sess.svc.public(err, "open data channels")
+		return nil, m.room.svc.public(err, "open data channels")
 	}
-	sess.room.mu.Lock()
-	defer sess.room.mu.Unlock()
-	if !sess.ended && sess.data == "" {
-		sess.data = wire.DataOpen
-		sess.room.recast()
-		sess.report(&wire.Updated{Participant: sess.describe()})
+	m.room.mu.Lock()
+	defer m.room.mu.Unlock()
+	if !m.session.ended && m.data == "" {
+		m.data = wire.DataOpen
+		m.room.broadcast.refreshProgram()
+		m.session.report(&wire.Updated{Participant: m.session.describe()})
 	}
 	return &wire.DataOK{}, nil
 }
 
 // muteData lets nothing of what the session sends on data channels through, or everything again, until a host says otherwise.
-func (sess *Session) muteData(ctx context.Context, muted bool) *wire.Error {
-	endpoint, done, refusal := sess.turnToMute(ctx)
+func (m *mediaSession) muteData(ctx context.Context, muted bool) *wire.Error {
+	endpoint, unlock, refusal := m.lockEndpoint(ctx)
 	if refusal != nil {
 		return refusal
 	}
-	defer done()
+	defer unlock()
 	if err := endpoint.MuteData(ctx, muted); err != nil {
-		return sess.svc.public(err, "mute data")
+		return m.room.svc.public(err, "mute data")
 	}
 	state := wire.DataOpen
 	if muted {
 		state = wire.DataMuted
 	}
-	sess.room.mu.Lock()
-	defer sess.room.mu.Unlock()
-	if !sess.ended && sess.data != state {
-		sess.data = state
-		sess.report(&wire.Updated{Participant: sess.describe()})
+	m.room.mu.Lock()
+	defer m.room.mu.Unlock()
+	if !m.session.ended && m.data != state {
+		m.data = state
+		m.session.report(&wire.Updated{Participant: m.session.describe()})
 	}
 	return nil
 }
 
 // dataClosed tells the client that the media side has closed a channel. The room's lock is held.
-func (sess *Session) dataClosed(c *sfu.DataClosed) {
+func (m *mediaSession) dataClosed(c *sfu.DataClosed) {
 	e := &wire.DataClosed{Label: c.Label, From: c.From, Reason: wire.DataReason(c.Reason)}
-	sess.tell(e)
-	if e.Reason == wire.DataMoved && sess.data != "" {
-		sess.data = ""
-		sess.report(&wire.Updated{Participant: sess.describe()})
+	m.session.sendEvent(e)
+	if e.Reason == wire.DataMoved && m.data != "" {
+		m.data = ""
+		m.session.report(&wire.Updated{Participant: m.session.describe()})
 	}
 }

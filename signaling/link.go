@@ -22,7 +22,8 @@ type Link struct {
 
 	// Of the goroutine that calls Receive.
 	session *Session
-	knock   *knock // the last one; nil: it never knocked
+	lobby   *roomLobby // of the latest knock; nil if it never knocked
+	knockID string
 	strikes *rate.Limiter
 
 	known bool // somebody has a seat by it, or has knocked; guarded by the Service's lock
@@ -101,15 +102,15 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 	var err *wire.Error
 	switch r := f.Request.(type) {
 	case *wire.Join:
-		if err = l.svc.join(ctx, l, f.ID, r); err == nil && l.knock != nil {
-			l.svc.withdraw(l.knock)
+		if err = l.svc.join(ctx, l, f.ID, r); err == nil && l.lobby != nil {
+			l.lobby.withdraw(l.knockID)
 		}
 	case *wire.Knock:
 		err = l.svc.knock(ctx, l, f.ID, r)
 	case *wire.Resume:
 		err = l.svc.resume(l, f.ID, r)
 	case *wire.Ping:
-		if l.knock == nil {
+		if l.lobby == nil {
 			err = outside()
 			break
 		}
@@ -187,8 +188,8 @@ func (l *Link) Disconnect() {
 		<-carrying
 	}
 	l.shut(wire.CloseNormal, "")
-	if l.knock != nil {
-		l.svc.withdraw(l.knock)
+	if l.lobby != nil {
+		l.lobby.withdraw(l.knockID)
 	}
 	l.deadline.Stop()
 	if l.session != nil {

@@ -3,44 +3,32 @@ package signaling
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// lobbies is how many times as many may wait for a room as have a seat in it.
-const lobbies = 4
+// lobbyFactor is the capacity of a lobby as a multiple of Config.Participants.
+const lobbyFactor = 4
 
-// knock is somebody who waits to be let in. They hold the room, and see nothing of it. What comes below the link is guarded by the
-// room's lock.
-type knock struct {
-	wire.Knocker
-	room *room
-	pass Pass // that they get when they are let in
-	link *Link
-
-	seq    int64 // of the newest event: they have no session that would count them
-	hosted bool  // as they were told
-	over   bool
+// roomLobby connects the lobby queue of one room to the waiting clients and the hosts. Each waiting
+// client holds a reference to the room and receives none of its events. The room's lock guards the
+// state.
+type roomLobby struct {
+	room  *room
+	queue lobby.Queue
+	links map[string]*Link // by knock id
 }
 
-// tell gives the waiting client an event. The room's lock is held.
-func (k *knock) tell(e wire.Event) {
-	if body, ok := k.room.encode(e); ok {
-		k.seq++
-		k.link.push(body.Frame(nil, k.seq))
-	}
-}
-
-// knock has a client wait for a host. On success the reply is queued.
+// knock puts a client into the lobby. On success the reply is queued.
 func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock) *wire.Error {
 	if q.Version != wire.Version {
 		return wrongVersion()
 	}
-	if l.knock != nil && l.knock.waits() {
-		return refuse(wire.Conflict, "this connection waits already", "wait, or open another one")
+	if l.lobby != nil && l.lobby.contains(l.knockID) {
+		return refuse(wire.Conflict, "this connection is already in the lobby", "wait, or open another connection")
 	}
 	name, refusal := properName(q.Name)
 	if refusal != nil {
@@ -48,175 +36,143 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	p, r, refusal := s.come(ctx, q.Token, "")
+	p, r, refusal := s.authenticate(ctx, q.Token, "")
 	if refusal != nil {
 		return refusal
 	}
 	if p.Name != "" {
 		name = p.Name
 	}
-	k := &knock{Knocker: wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli()}, room: r, pass: p.pass, link: l}
-	if refusal := k.queue(reqID, p); refusal != nil {
+	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli()}
+	if refusal := r.lobby.enqueue(l, reqID, k, p); refusal != nil {
 		s.exit(r)
 		return refusal
 	}
-	l.knock = k
+	l.lobby, l.knockID = &r.lobby, k.Knock
 	s.joined(l)
-	s.log.Info("signaling: knocked", slog.String("room", r.id), slog.String("knock", k.Knock), slog.String("token", p.ID), slog.String("remote", l.remote))
+	s.log.Info("signaling: client entered the lobby", slog.String("room", r.id), slog.String("knock", k.Knock),
+		slog.String("token", p.ID), slog.String("remote", l.remote))
 	return nil
 }
 
-// queue puts a knock behind the others, and tells the hosts.
-func (k *knock) queue(reqID int64, p Principal) *wire.Error {
-	r := k.room
+// enqueue appends a client to the queue and notifies the hosts.
+func (lb *roomLobby) enqueue(l *Link, reqID int64, k wire.Knocker, p Principal) *wire.Error {
+	r := lb.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	left := lobbies*k.link.svc.cfg.Participants - len(r.knocks)
-	switch refusal := r.bid(p); {
+	switch refusal := r.admission.checkEntry(p); {
 	case refusal == nil:
-		return refuse(wire.Conflict, "there is no need to knock", "send join")
+		return refuse(wire.Conflict, "this client does not need to knock", "send join")
 	case refusal.Code != wire.InLobby:
 		return refusal
-	case left <= 0 || r.lobby.Greedy(k.link.from, left):
-		return &wire.Error{Code: wire.RoomFull, Message: "too many people wait already", Hint: "try again later", RetryAfterMs: 10000}
 	}
-	r.knocks = append(r.knocks, k)
-	r.lobby.Take(k.link.from)
-	k.hosted = len(r.hosts()) > 0
-	k.link.seated()
-	k.link.reply(reqID, &wire.KnockOK{Knock: k.Knock})
-	k.tell(&wire.Lobby{State: wire.LobbyWaiting, Hosted: k.hosted})
-	r.tellHosts(&wire.Knocked{Knocker: k.Knocker})
+	e := lobby.Entry{
+		Knocker: k, Source: l.from, Role: p.pass.Role, Holder: p.pass.Holder, PassID: p.pass.ID,
+		Hosted: len(r.hosts()) > 0, LastSeq: 1,
+	}
+	if !lb.queue.Add(e, lobbyFactor*r.svc.cfg.Participants) {
+		return &wire.Error{Code: wire.RoomFull, Message: "the lobby is full", Hint: "try again later", RetryAfterMs: 10000}
+	}
+	lb.links[k.Knock] = l
+	l.seated()
+	l.reply(reqID, &wire.KnockOK{Knock: k.Knock})
+	lb.sendEvent(l, e.LastSeq, &wire.Lobby{State: wire.LobbyWaiting, Hosted: e.Hosted})
+	r.sendToHosts(&wire.Knocked{Knocker: k})
 	return nil
 }
 
-func (k *knock) waits() bool {
-	k.room.mu.Lock()
-	defer k.room.mu.Unlock()
-	return !k.over
+func (lb *roomLobby) contains(knock string) bool {
+	lb.room.mu.Lock()
+	defer lb.room.mu.Unlock()
+	return lb.queue.Contains(knock)
 }
 
-// settle ends a knock, once. The room's lock is held; who gets true gives the room back when it is not.
-func (k *knock) settle(state wire.LobbyState, by string) bool {
-	if k.over {
-		return false
+// withdraw removes a client that has disconnected, or has joined without a host's decision.
+func (lb *roomLobby) withdraw(knock string) {
+	lb.dequeue(knock, &wire.Lobby{State: wire.LobbyGone}, "")
+}
+
+func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+		return nil, refusal
 	}
-	k.over = true
-	k.room.knocks = slices.DeleteFunc(k.room.knocks, func(x *knock) bool { return x == k })
-	k.room.lobby.Give(k.link.from)
-	k.room.tellHosts(&wire.KnockOver{Knock: k.Knock, State: state, By: by})
-	return true
-}
-
-// withdraw is for when the client is gone, or has come in without a host's help.
-func (s *Service) withdraw(k *knock) {
-	k.room.mu.Lock()
-	settled := k.settle(wire.LobbyGone, "")
-	k.room.mu.Unlock()
-	if settled {
-		s.exit(k.room)
+	state, action := wire.LobbyAdmitted, "admit"
+	if q.Refuse {
+		state, action = wire.LobbyRefused, "refuse"
 	}
+	missing, refusal := lb.resolveKnocks(ctx, q.Knocks, state, string(sess.participant))
+	if refusal != nil {
+		return nil, refusal
+	}
+	sess.moderated(action, nil)
+	return &wire.AdmitOK{Missing: missing}, nil
 }
 
-// decide says to those with the ids, or to everybody, what has become of their knock. It returns the ids of whom it did not find.
-func (s *Service) decide(ctx context.Context, r *room, ids []string, state wire.LobbyState, by string) (missing []string, refusal *wire.Error) {
+// resolveKnocks gives the listed knocks their final state; an empty list means all. It returns the
+// ids that were not in the queue.
+func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state wire.LobbyState, by string) (missing []string, refusal *wire.Error) {
+	r := lb.room
 	r.mu.Lock()
-	chosen := slices.Clone(r.knocks)
+	entries, missing := lb.queue.Select(knocks)
 	r.mu.Unlock()
-	if len(ids) > 0 {
-		chosen = slices.DeleteFunc(chosen, func(k *knock) bool { return !slices.Contains(ids, k.Knock) })
-		for _, id := range ids {
-			if !slices.ContainsFunc(chosen, func(k *knock) bool { return k.Knock == id }) {
-				missing = append(missing, id)
-			}
-		}
-	}
-	for _, k := range chosen {
-		e := &wire.Lobby{State: state, Hosted: true}
+	for _, e := range entries {
+		outcome := &wire.Lobby{State: state, Hosted: true}
 		if state == wire.LobbyAdmitted {
 			var err error
-			if e.Pass, err = s.cfg.Passes.IssuePass(ctx, k.pass); err != nil {
-				return missing, s.public(err, "make a pass")
+			outcome.Pass, err = r.svc.cfg.Passes.IssuePass(ctx, Pass{Room: r.id, Role: e.Role, Holder: e.Holder, ID: e.PassID})
+			if err != nil {
+				return missing, r.svc.public(err, "issue a rejoin token")
 			}
 		}
-		r.mu.Lock()
-		settled := k.settle(state, by)
-		if settled {
-			k.tell(e)
-			if state == wire.LobbyAdmitted {
-				k.link.unseated()
-			} else {
-				k.link.shut(wire.CloseRemoved, string(state))
-			}
-		}
-		r.mu.Unlock()
-		if settled {
-			s.exit(r)
-			s.log.Info("signaling: knock decided", slog.String("room", r.id), slog.String("knock", k.Knock), slog.String("state", string(state)), slog.String("by", by))
+		if lb.dequeue(e.Knock, outcome, by) {
+			r.log.Info("signaling: lobby request resolved", slog.String("room", r.id), slog.String("knock", e.Knock),
+				slog.String("state", string(state)), slog.String("by", by))
 		}
 	}
 	return missing, nil
 }
 
-func (sess *Session) admit(ctx context.Context, q *wire.Admit) (wire.Reply, *wire.Error) {
-	if refusal := sess.mayModerate(ctx); refusal != nil {
-		return nil, refusal
-	}
-	state := wire.LobbyAdmitted
-	if q.Refuse {
-		state = wire.LobbyRefused
-	}
-	missing, refusal := sess.svc.decide(ctx, sess.room, q.Knocks, state, string(sess.participant))
-	if refusal != nil {
-		return nil, refusal
-	}
-	what := "admit"
-	if q.Refuse {
-		what = "refuse"
-	}
-	sess.moderated(what, nil)
-	return &wire.AdmitOK{Missing: missing}, nil
-}
-
-// hosts returns the hosts who are here. The lock is held.
-func (r *room) hosts() (list []*Session) {
-	for _, m := range r.seated {
-		if m.principal.Role == wire.RoleHost {
-			list = append(list, m)
-		}
-	}
-	return list
-}
-
-// tellHosts is broadcast for hosts alone. The lock is held.
-func (r *room) tellHosts(e wire.Event) {
-	body, ok := r.encode(e)
+// dequeue removes a client, announces the outcome and releases the client's reference to the room.
+// It reports false if the client was no longer waiting.
+func (lb *roomLobby) dequeue(knock string, outcome *wire.Lobby, by string) bool {
+	r := lb.room
+	r.mu.Lock()
+	e, ok := lb.queue.Remove(knock)
 	if !ok {
+		r.mu.Unlock()
+		return false
+	}
+	l := lb.links[knock]
+	delete(lb.links, knock)
+	r.sendToHosts(&wire.KnockOver{Knock: knock, State: outcome.State, By: by})
+	switch outcome.State {
+	case wire.LobbyGone:
+	case wire.LobbyAdmitted:
+		lb.sendEvent(l, e.LastSeq+1, outcome)
+		l.unseated()
+	default:
+		lb.sendEvent(l, e.LastSeq+1, outcome)
+		l.shut(wire.CloseRemoved, string(outcome.State))
+	}
+	r.mu.Unlock()
+	r.svc.exit(r)
+	return true
+}
+
+// updateHosted notifies waiting clients when the first host arrives or the last one leaves. The
+// room's lock is held.
+func (lb *roomLobby) updateHosted() {
+	if lb.queue.Len() == 0 {
 		return
 	}
-	for _, m := range r.hosts() {
-		m.add(body, true)
+	for _, e := range lb.queue.SetHosted(len(lb.room.hosts()) > 0) {
+		lb.sendEvent(lb.links[e.Knock], e.LastSeq, &wire.Lobby{State: wire.LobbyWaiting, Hosted: e.Hosted})
 	}
 }
 
-// attend tells those who wait when the first host has come, or the last one is gone. The lock is held.
-func (r *room) attend() {
-	if len(r.knocks) == 0 {
-		return
+// sendEvent sends an event to a waiting client, which has no session to number it.
+func (lb *roomLobby) sendEvent(l *Link, seq int64, e wire.Event) {
+	if body, ok := lb.room.encode(e); ok {
+		l.push(body.Frame(nil, seq))
 	}
-	hosted := len(r.hosts()) > 0
-	for _, k := range r.knocks {
-		if k.hosted != hosted {
-			k.hosted = hosted
-			k.tell(&wire.Lobby{State: wire.LobbyWaiting, Hosted: hosted})
-		}
-	}
-}
-
-// waiting describes those who wait. The lock is held.
-func (r *room) waiting() (list []wire.Knocker) {
-	for _, k := range r.knocks {
-		list = append(list, k.Knocker)
-	}
-	return list
 }

@@ -28,10 +28,8 @@ func (s *Service) Event(e sfu.Event) {
 		return
 	}
 	sess := r.members[e.Participant]
-	if sess == nil && r.cast != nil && e.Type == sfu.EventState && e.State >= sfu.StateFailed {
-		if v := r.cast.viewers[e.Participant]; v != nil {
-			go r.dismiss(s, v) // waited for by the end of the broadcast, through its room
-		}
+	if sess == nil && e.Type == sfu.EventState && e.State >= sfu.StateFailed {
+		r.broadcast.transportEnded(e.Participant)
 		return
 	}
 	if sess == nil || sess.ended {
@@ -39,15 +37,15 @@ func (s *Service) Event(e sfu.Event) {
 	}
 	switch e.Type {
 	case sfu.EventSlots:
-		sess.tell(describeSlots(e.Slots))
+		sess.sendEvent(describeSlots(e.Slots))
 	case sfu.EventDemand:
-		sess.tell(&wire.Demand{Track: string(e.Track), Layers: e.Layers})
+		sess.sendEvent(&wire.Demand{Track: string(e.Track), Layers: e.Layers})
 	case sfu.EventQuality:
-		sess.tell(describeQuality(e.Qualities))
+		sess.sendEvent(describeQuality(e.Qualities))
 	case sfu.EventData:
-		sess.dataClosed(e.Data)
+		sess.media.dataClosed(e.Data)
 	case sfu.EventState:
-		sess.tell(&wire.Media{State: wire.MediaState(e.State.String())})
+		sess.sendEvent(&wire.Media{State: wire.MediaState(e.State.String())})
 		if e.State == sfu.StateFailed && sess.direct { // it has no way to restart that would need no consent
 			go sess.end(ending{reason: wire.LeftExpired})
 		}
@@ -57,9 +55,9 @@ func (s *Service) Event(e sfu.Event) {
 			go sess.end(ending{reason: wire.LeftLeave, code: wire.CloseExpired, text: "media closed by the client"}) // waited for by Close, through gone
 		}
 	case sfu.EventTrackLive:
-		if t := sess.track(string(e.Track)); t != nil && !t.Live {
+		if t := sess.media.track(string(e.Track)); t != nil && !t.Live {
 			t.Live = true
-			r.recast()
+			r.broadcast.refreshProgram()
 			sess.report(&wire.TrackLive{Participant: string(sess.participant), Track: t.ID})
 		}
 	}
@@ -72,27 +70,25 @@ func (r *room) offered(p sfu.ParticipantID, o *sfu.Offer, e *wire.Offer) {
 	if sess == nil || sess.ended {
 		return
 	}
-	sess.offer, sess.answered = o, false
-	sess.tell(e)
-	sess.offerSeq = sess.events.last
+	sess.media.sendOffer(o, e)
 }
 
-// speaks notes who speaks in a place. The room's lock is held.
-func (r *room) speaks(place, participant string) {
-	if participant == r.speakers[place] {
+// speaks records the active speaker of a breakout. The room's lock is held.
+func (r *room) speaks(breakoutID, participant string) {
+	if participant == r.speakers[breakoutID] {
 		return
 	}
 	if participant != "" {
-		if m := r.find(participant); m == nil || m.place != place {
+		if m := r.find(participant); m == nil || m.breakoutID != breakoutID {
 			return
 		}
-		if place == mainRoom {
-			r.stage = participant
-			r.recast()
+		if breakoutID == mainRoom {
+			r.broadcast.state.SetSpeaker(participant)
+			r.broadcast.refreshProgram()
 		}
 	}
-	r.speakers[place] = participant
-	r.broadcast(place, &wire.Speaker{Participant: participant})
+	r.speakers[breakoutID] = participant
+	r.sendToAll(breakoutID, &wire.Speaker{Participant: participant})
 }
 
 func describeOffer(o *sfu.Offer) *wire.Offer {

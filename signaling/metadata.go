@@ -23,10 +23,10 @@ func properMetadata(s string) *wire.Error {
 }
 
 func (sess *Session) setMetadata(ctx context.Context, q *wire.SetMetadata) (wire.Reply, *wire.Error) {
-	if refusal := sess.mayModerate(ctx); refusal != nil {
+	if refusal := sess.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := sess.loud(); refusal != nil {
+	if refusal := sess.limitRoomEvents(); refusal != nil {
 		return nil, refusal
 	}
 	r := sess.room
@@ -34,7 +34,7 @@ func (sess *Session) setMetadata(ctx context.Context, q *wire.SetMetadata) (wire
 	defer r.mu.Unlock()
 	if r.metadata != q.Text {
 		r.metadata = q.Text
-		r.broadcast(everywhere, &wire.MetadataChanged{Text: q.Text, By: string(sess.participant)})
+		r.sendToAll(everywhere, &wire.MetadataChanged{Text: q.Text, By: string(sess.participant)})
 	}
 	return &wire.SetMetadataOK{}, nil
 }

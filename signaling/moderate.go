@@ -9,181 +9,151 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// forEverybody are the actions that a host can take about everybody else at once.
-var forEverybody = []wire.Action{
+// bulkActions are the actions that a host can apply to all other participants at once.
+var bulkActions = []wire.Action{
 	wire.ActionMute, wire.ActionStopShare, wire.ActionLowerHand, wire.ActionUnlight, wire.ActionQuiet, wire.ActionUnquiet,
 }
 
-func (sess *Session) moderate(ctx context.Context, q *wire.Moderate) (wire.Reply, *wire.Error) {
-	if refusal := sess.mayModerate(ctx); refusal != nil {
+// moderation is one moderate request: it resolves the targets and applies the action to each.
+type moderation struct {
+	*wire.Moderate
+	room *room
+	host *Session
+}
+
+func (m moderation) execute(ctx context.Context) (wire.Reply, *wire.Error) {
+	if refusal := m.host.authorizeModeration(ctx); refusal != nil {
 		return nil, refusal
 	}
-	targets, refusal := sess.targets(q)
+	targets, refusal := m.resolveTargets()
 	if refusal != nil {
 		return nil, refusal
 	}
 	for _, target := range targets {
-		if refusal := sess.act(ctx, q, target); refusal != nil {
+		if refusal := m.applyAction(ctx, target); refusal != nil {
 			return nil, refusal
 		}
 	}
-	if q.Participant == "" && q.Action == wire.ActionUnquiet {
-		sess.room.pardon()
+	if m.Participant == "" && m.Action == wire.ActionUnquiet {
+		m.room.chat.enableAbsent()
 	}
-	var whom *Session
-	if q.Participant != "" {
-		whom = targets[0]
+	var named *Session
+	if m.Participant != "" {
+		named = targets[0]
 	}
-	sess.moderated(string(q.Action), whom)
+	m.host.moderated(string(m.Action), named)
 	return &wire.ModerateOK{}, nil
 }
 
-// targets returns whom the request is about.
-func (sess *Session) targets(q *wire.Moderate) ([]*Session, *wire.Error) {
-	r := sess.room
+// resolveTargets returns the named participant, or all others in the host's breakout.
+func (m moderation) resolveTargets() ([]*Session, *wire.Error) {
+	r := m.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if q.Participant == "" {
-		if !slices.Contains(forEverybody, q.Action) {
-			return nil, refuse(wire.BadRequest, "field participant is missing", "the action "+string(q.Action)+" is about one participant")
+	if m.Participant == "" {
+		if !slices.Contains(bulkActions, m.Action) {
+			return nil, refuse(wire.BadRequest, "field participant is missing", "the action "+string(m.Action)+" applies to one participant")
 		}
-		return slices.DeleteFunc(slices.Clone(r.seated), func(m *Session) bool {
-			return m == sess || m.broadcast != nil || m.place != sess.place
+		return slices.DeleteFunc(slices.Clone(r.seated), func(s *Session) bool {
+			return s == m.host || s.broadcast != nil || s.breakoutID != m.host.breakoutID
 		}), nil
 	}
-	target := r.find(q.Participant)
+	target := r.find(m.Participant)
 	switch {
 	case target == nil:
-		return nil, refuse(wire.NotFound, "there is no such participant", "")
-	case target == sess && q.Action != wire.ActionSpotlight && q.Action != wire.ActionUnlight:
-		return nil, refuse(wire.BadRequest, "one does not moderate oneself", "use mute, or leave")
-	case target.broadcast != nil && q.Action != wire.ActionRemove:
-		return nil, refuse(wire.BadRequest, "that seat is nobody's", "only remove ends the broadcast")
+		return nil, refuse(wire.NotFound, "participant not found", "")
+	case target == m.host && m.Action != wire.ActionSpotlight && m.Action != wire.ActionUnlight:
+		return nil, refuse(wire.BadRequest, "you cannot moderate yourself", "use mute or leave")
+	case target.broadcast != nil && m.Action != wire.ActionRemove:
+		return nil, refuse(wire.BadRequest, "this roster entry is the broadcast, not a participant", "use remove to end the broadcast")
 	}
 	return []*Session{target}, nil
 }
 
-// act does what the request says to one of those whom it is about.
-func (sess *Session) act(ctx context.Context, q *wire.Moderate, target *Session) *wire.Error {
-	switch q.Action {
+func (m moderation) applyAction(ctx context.Context, target *Session) *wire.Error {
+	board, participant := &m.room.reactions.board, string(target.participant)
+	switch m.Action {
 	case wire.ActionRemove:
-		return sess.svc.expel(ctx, target, wire.RemovedByHost)
+		return m.room.admission.removeParticipant(ctx, target, wire.RemovedByHost)
 	case wire.ActionMute:
-		return sess.muteOther(ctx, q, target)
+		return m.muteTracks(ctx, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:
-		return target.muteData(ctx, q.Action == wire.ActionMuteData)
+		return target.media.muteData(ctx, m.Action == wire.ActionMuteData)
 	case wire.ActionStopShare:
-		return target.stopShare(ctx)
+		return target.media.stopScreenShare(ctx)
 	case wire.ActionMakeHost:
-		return sess.appoint(ctx, target, wire.RoleHost)
+		return m.changeRole(ctx, target, wire.RoleHost)
 	case wire.ActionMakeParticipant:
-		return sess.appoint(ctx, target, wire.RoleParticipant)
+		return m.changeRole(ctx, target, wire.RoleParticipant)
 	case wire.ActionMakeCaptioner:
-		return sess.appoint(ctx, target, wire.RoleCaptioner)
+		return m.changeRole(ctx, target, wire.RoleCaptioner)
+	case wire.ActionLowerHand:
+		target.update(func() bool { return board.LowerHand(participant) })
+	case wire.ActionSpotlight, wire.ActionUnlight:
+		target.update(func() bool { return board.SetSpotlight(participant, m.Action == wire.ActionSpotlight) })
+	case wire.ActionQuiet, wire.ActionUnquiet:
+		m.setChatDisabled(target, m.Action == wire.ActionQuiet)
 	}
-	target.alter(func() bool {
-		was, holder := [...]any{target.hand, target.spotlight, target.quiet()}, target.principal.pass.Holder
-		switch q.Action {
-		case wire.ActionLowerHand:
-			target.hand = 0
-		case wire.ActionSpotlight, wire.ActionUnlight:
-			target.spotlight = q.Action == wire.ActionSpotlight
-		case wire.ActionQuiet:
-			if q.Participant != "" || target.principal.Role != wire.RoleHost {
-				target.room.hush(holder, true)
-			}
-		case wire.ActionUnquiet:
-			target.room.hush(holder, false)
-		}
-		return was != [...]any{target.hand, target.spotlight, target.quiet()}
-	})
 	return nil
 }
 
-// alter changes the session, and tells everybody if that changed anything. change is called with the room's lock held.
-func (sess *Session) alter(change func() bool) {
-	sess.room.mu.Lock()
-	defer sess.room.mu.Unlock()
-	if !sess.ended && change() {
-		sess.report(&wire.Updated{Participant: sess.describe()})
-	}
-}
-
-func (sess *Session) muteOther(ctx context.Context, q *wire.Moderate, target *Session) *wire.Error {
-	sess.room.mu.Lock()
-	var tracks []string
-	for _, t := range target.tracks {
-		if t.ID == q.Track || q.Track == "" && t.Kind == wire.KindAudio {
-			tracks = append(tracks, t.ID)
+// setChatDisabled disables or enables the target's chat. Disabling it for everyone exempts hosts.
+func (m moderation) setChatDisabled(target *Session, disabled bool) {
+	target.update(func() bool {
+		exempt := disabled && m.Participant == "" && target.principal.Role == wire.RoleHost
+		if exempt || m.room.chat.disabledFor(target) == disabled {
+			return false
 		}
-	}
-	sess.room.mu.Unlock()
-	if q.Track != "" && len(tracks) == 0 {
-		return refuse(wire.NotFound, "the participant has no such track", "")
-	}
-	return target.setMuted(ctx, tracks, true, string(sess.participant))
-}
-
-// stopShare ends what the session shares of a screen.
-func (sess *Session) stopShare(ctx context.Context) *wire.Error {
-	endpoint, refusal := sess.media()
-	if refusal != nil {
-		return nil // gone, and the share with it
-	}
-	sess.room.mu.Lock()
-	var tracks []string
-	for _, t := range sess.tracks {
-		if t.Source == wire.Screen || t.Source == wire.ScreenAudio {
-			tracks = append(tracks, t.ID)
-		}
-	}
-	sess.room.mu.Unlock()
-	return sess.endTracks(ctx, endpoint, tracks)
-}
-
-// appoint gives somebody another role. Passes with the old one are void: a host who is none any more does not come back as one, unless
-// by the meeting's own host token.
-func (sess *Session) appoint(ctx context.Context, target *Session, role wire.Role) *wire.Error {
-	was := target.who()
-	if was.Role == role {
-		return nil
-	}
-	pass := Pass{Room: sess.room.id, Role: role, Holder: id.New("h_"), ID: id.New("v_")}
-	text, err := sess.svc.cfg.Passes.IssuePass(ctx, pass)
-	if err != nil {
-		return sess.svc.public(err, "make a pass")
-	}
-	if refusal := sess.room.bar(ctx, sess.svc, was.pass.Holder); refusal != nil {
-		return refusal
-	}
-	target.alter(func() bool {
-		sess.room.hush(pass.Holder, target.quiet())
-		sess.room.hush(was.pass.Holder, false)
-		target.principal.Role, target.principal.pass = role, pass
-		sess.room.lines.inherit(was.pass.Holder, pass.Holder)
-		if place := target.place; place != mainRoom {
-			sess.room.beside.assign(pass.Holder, place)
-		}
-		target.tell(&wire.RoleChanged{Role: role, Pass: text})
-		if role == wire.RoleHost {
-			for _, k := range sess.room.knocks {
-				target.tell(&wire.Knocked{Knocker: k.Knocker})
-			}
-			if len(sess.room.beside.rooms) > 0 {
-				target.tell(&wire.Breakouts{Breakouts: sess.room.besides(true)})
-			}
-		}
-		sess.room.attend()
+		m.room.chat.restrictions.SetDisabled(target.principal.Person(), disabled)
 		return true
 	})
-	sess.svc.log.Info("signaling: role changed", slog.String("room", sess.room.id), slog.String("participant", string(target.participant)),
-		slog.String("role", string(role)), slog.String("by", string(sess.participant)))
-	return nil
 }
 
-// who returns the principal as it is now: hosts change roles.
-func (sess *Session) who() Principal {
-	sess.room.mu.Lock()
-	defer sess.room.mu.Unlock()
-	return sess.principal
+// muteTracks mutes the named track, or all audio tracks of the target.
+func (m moderation) muteTracks(ctx context.Context, target *Session) *wire.Error {
+	tracks := target.media.selectTracks(func(t *wire.Track) bool {
+		return t.ID == m.Track || m.Track == "" && t.Kind == wire.KindAudio
+	})
+	if m.Track != "" && len(tracks) == 0 {
+		return refuse(wire.NotFound, "the participant has no such track", "")
+	}
+	return target.media.setMuted(ctx, tracks, true, string(m.host.participant))
+}
+
+// changeRole gives the target a new role and revokes its rejoin tokens, so that a demoted host can
+// return as a host only with the meeting's host token.
+func (m moderation) changeRole(ctx context.Context, target *Session, role wire.Role) *wire.Error {
+	r, old := m.room, target.currentPrincipal()
+	if old.Role == role {
+		return nil
+	}
+	pass := Pass{Room: r.id, Role: role, Holder: id.New("h_"), ID: id.New("v_")}
+	token, err := r.svc.cfg.Passes.IssuePass(ctx, pass)
+	if err != nil {
+		return r.svc.public(err, "issue a rejoin token")
+	}
+	if refusal := r.admission.revokeHolder(ctx, old.Person()); refusal != nil {
+		return refusal
+	}
+	target.update(func() bool {
+		r.chat.restrictions.SetDisabled(pass.Holder, r.chat.disabledFor(target))
+		r.chat.restrictions.SetDisabled(old.Person(), false)
+		r.chat.log.ReplaceAuthor(old.Person(), pass.Holder)
+		r.breakouts.set.Assign(pass.Holder, target.breakoutID)
+		target.principal.Role, target.principal.pass = role, pass
+		target.sendEvent(&wire.RoleChanged{Role: role, Pass: token})
+		if role == wire.RoleHost {
+			for _, k := range r.lobby.queue.Knockers() {
+				target.sendEvent(&wire.Knocked{Knocker: k})
+			}
+			if r.breakouts.set.Active() {
+				target.sendEvent(&wire.Breakouts{Breakouts: r.breakouts.describe(true)})
+			}
+		}
+		r.lobby.updateHosted()
+		return true
+	})
+	r.log.Info("signaling: role changed", slog.String("room", r.id), slog.String("participant", string(target.participant)),
+		slog.String("role", string(role)), slog.String("by", string(m.host.participant)))
+	return nil
 }

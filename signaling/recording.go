@@ -9,7 +9,7 @@ import (
 )
 
 func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
-	if err := sess.svc.cfg.Policy.Record(ctx, sess.who()); err != nil {
+	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
 		return nil, sess.svc.public(err, "decide who may record")
 	}
 	if err := sess.svc.record(ctx, sess.room.id, string(sess.participant)); err != nil {
@@ -19,7 +19,7 @@ func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
 }
 
 func (sess *Session) stopRecording(ctx context.Context) (wire.Reply, *wire.Error) {
-	if err := sess.svc.cfg.Policy.Record(ctx, sess.who()); err != nil {
+	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
 		return nil, sess.svc.public(err, "decide who may record")
 	}
 	if err := sess.svc.stopRecording(ctx, sess.room.id, string(sess.participant)); err != nil {
@@ -92,5 +92,5 @@ func (s *Service) recorded(room string, v *sfu.Recording) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.recording = state
-	r.broadcast(everywhere, &wire.Recording{Recording: state})
+	r.sendToAll(everywhere, &wire.Recording{Recording: state})
 }

@@ -270,12 +270,12 @@ func TestChatRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		a := w.member("Ada", false)
-		for range loudBurst {
+		for range roomEventBurst {
 			must[*wire.ChatOK](a, &wire.Chat{Text: "x"})
 		}
 		a.refused(wire.RateLimited, &wire.Chat{Text: "x"})
 		must[*wire.PingOK](a, &wire.Ping{})
-		time.Sleep(time.Second / loudPerSecond)
+		time.Sleep(time.Second / roomEventsPerSecond)
 		must[*wire.ChatOK](a, &wire.Chat{Text: "x"})
 	})
 }

@@ -2,47 +2,51 @@ package signaling
 
 import (
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/network"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// room is a live meeting: it exists while somebody has, or is taking, a seat.
+// room is a live meeting. It owns the roster and delivers events; each feature is a component with
+// its own state. It exists while a session, a waiting client or a viewer holds a reference to it.
 type room struct {
+	svc   *Service
 	id    string
 	log   *slog.Logger
-	users int // sessions that hold it; guarded by the Service's lock
+	users int // reference count; guarded by the Service's lock
 
-	// mu guards everything below and, of every member, the fields that Session names. Nothing outside this package is called
-	// with it held; the locks of links may be taken under it.
+	// mu guards the fields below, the state of the components, and the marked fields of every member.
+	// No callback of Config is called with it held. The lock of a Link may be taken under it.
 	mu        sync.Mutex
-	members   map[sfu.ParticipantID]*Session // with those that are still joining
-	seated    []*Session                     // in the order of joining
-	owners    map[string]*Session            // by their tracks, of those who are seated
-	knocks    []*knock                       // in the order of coming
-	lobby     network.Shares                 // of knocks
-	door      Door
-	doorKnown bool // the Directory was asked for it
+	members   map[sfu.ParticipantID]*Session // including those still joining
+	seated    []*Session                     // the roster, in join order
+	owners    map[string]*Session            // by track id
 	closed    bool
-	speakers  map[string]string // by place
-	stage     string            // who has spoken last in the main room
-	beside    breakouts
-	quiet     map[string]bool // whom a host lets write nothing, by the holders of passes: another seat changes nothing about it
-	cast      *broadcast      // nil: nobody watches
-	unwatched bool            // nor may anybody
-	// What the media side last said of the recording.
-	recording wire.RecordingState
-	lines     chatLog
+	speakers  map[string]string   // active speaker by breakout id
+	recording wire.RecordingState // as last reported by the SFU
 	metadata  string
-	hands     int64       // when the newest hand was raised
-	lingers   *time.Timer // until reports are sent; nil: there are none
+	lingers   *time.Timer // flushes delayed reports; nil if there are none
 
-	dooring chan struct{} // holds one element while the door is changed
+	admission roomAdmission
+	lobby     roomLobby
+	chat      roomChat
+	reactions roomReactions
+	breakouts roomBreakouts
+	broadcast roomBroadcast
+}
+
+func newRoom(s *Service, id string) *room {
+	r := &room{
+		svc: s, id: id, log: s.log,
+		members: map[sfu.ParticipantID]*Session{}, owners: map[string]*Session{}, speakers: map[string]string{},
+	}
+	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1)}
+	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
+	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room = r, r, r, r
+	return r
 }
 
 // In a room of more than crowd, reports to everybody wait for others, as long as reportDelay: what a hundred people's coming costs
@@ -79,29 +83,51 @@ func (r *room) close() []*Session {
 	return members
 }
 
-// broadcast tells everybody in a place, at once. The lock is held.
-func (r *room) broadcast(place string, e wire.Event) {
+// sendToAll sends an event to all participants of a breakout at once. The lock is held.
+func (r *room) sendToAll(breakoutID string, e wire.Event) {
 	body, ok := r.encode(e)
 	if !ok {
 		return
 	}
 	for _, m := range r.seated {
-		if place == everywhere || m.place == place {
-			m.add(body, true)
+		if breakoutID == everywhere || m.breakoutID == breakoutID {
+			m.enqueueEvent(body, true)
 		}
 	}
 }
 
-// report tells everybody in a place, but one perhaps, of who is there and with what. In a large room it takes its time. The lock is held.
-func (r *room) report(place string, but *Session, e wire.Event) {
+// hosts returns the hosts in the roster. The lock is held.
+func (r *room) hosts() (list []*Session) {
+	for _, m := range r.seated {
+		if m.principal.Role == wire.RoleHost {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// sendToHosts sends an event to the hosts in all breakouts. The lock is held.
+func (r *room) sendToHosts(e wire.Event) {
+	body, ok := r.encode(e)
+	if !ok {
+		return
+	}
+	for _, m := range r.hosts() {
+		m.enqueueEvent(body, true)
+	}
+}
+
+// report sends a roster event to the participants of a breakout, except but. In a large room it is
+// delayed by up to reportDelay. The lock is held.
+func (r *room) report(breakoutID string, but *Session, e wire.Event) {
 	body, ok := r.encode(e)
 	if !ok {
 		return
 	}
 	now := len(r.seated) <= crowd
 	for _, m := range r.seated {
-		if m != but && m.place == place {
-			m.add(body, now)
+		if m != but && m.breakoutID == breakoutID {
+			m.enqueueEvent(body, now)
 		}
 	}
 	if !now && r.lingers == nil {
@@ -129,11 +155,11 @@ func (r *room) encode(e wire.Event) (wire.Body, bool) {
 	return body, err == nil
 }
 
-// roster describes everybody in a place. The lock is held.
-func (r *room) roster(place string) []wire.Participant {
+// roster describes the participants of a breakout. The lock is held.
+func (r *room) roster(breakoutID string) []wire.Participant {
 	list := make([]wire.Participant, 0, len(r.seated))
 	for _, m := range r.seated {
-		if m.place == place {
+		if m.breakoutID == breakoutID {
 			list = append(list, m.describe())
 		}
 	}
@@ -143,7 +169,7 @@ func (r *room) roster(place string) []wire.Participant {
 // track finds a track and its owner. The lock is held.
 func (r *room) track(id string) (*Session, *wire.Track) {
 	if m := r.owners[id]; m != nil {
-		return m, m.track(id)
+		return m, m.media.track(id)
 	}
 	return nil, nil
 }
@@ -155,45 +181,28 @@ func (r *room) unseat(m *Session, reason wire.LeftReason) {
 	if !m.seated {
 		return
 	}
-	for _, t := range m.tracks {
+	for _, t := range m.media.tracks {
 		delete(r.owners, t.ID)
 	}
+	r.reactions.board.Remove(string(m.participant))
 	m.departed(reason)
-	r.attend()
+	r.lobby.updateHosted()
 	if len(r.seated) == 0 && r.lingers != nil {
 		r.lingers.Stop()
 		r.lingers = nil
 	}
 	m.report(&wire.Left{Participant: string(m.participant), Reason: reason})
-	r.silence(m.place, m)
-	if m.place != mainRoom {
-		r.tellMembers()
+	r.clearSpeaker(m.breakoutID, m)
+	if m.breakoutID != mainRoom {
+		r.breakouts.notifyHosts()
 	}
 }
 
-// hush lets the holder of a pass write nothing, or again. The lock is held.
-func (r *room) hush(holder string, quiet bool) {
-	if quiet {
-		r.quiet[holder] = true
-	} else {
-		delete(r.quiet, holder)
-	}
-}
-
-// pardon lets those write again who are not here, as one who loads the page anew.
-func (r *room) pardon() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	maps.DeleteFunc(r.quiet, func(holder string, _ bool) bool {
-		return !slices.ContainsFunc(r.seated, func(m *Session) bool { return m.principal.pass.Holder == holder })
-	})
-}
-
-// silence is for when somebody is in a place no more, who may have spoken there. The lock is held.
-func (r *room) silence(place string, m *Session) {
-	if r.speakers[place] == string(m.participant) {
-		delete(r.speakers, place)
-		r.broadcast(place, &wire.Speaker{})
+// clearSpeaker resets the active speaker of a breakout that m has left. The lock is held.
+func (r *room) clearSpeaker(breakoutID string, m *Session) {
+	if r.speakers[breakoutID] == string(m.participant) {
+		delete(r.speakers, breakoutID)
+		r.sendToAll(breakoutID, &wire.Speaker{})
 	}
 }
 

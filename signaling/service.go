@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/network"
-	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -167,10 +166,7 @@ func (s *Service) enter(id string) (*room, *wire.Error) {
 	r := s.rooms[id]
 	fresh := r == nil
 	if fresh {
-		r = &room{
-			id: id, log: s.log, members: map[sfu.ParticipantID]*Session{}, owners: map[string]*Session{}, speakers: map[string]string{}, quiet: map[string]bool{},
-			dooring: make(chan struct{}, 1),
-		}
+		r = newRoom(s, id)
 		s.rooms[id] = r
 	}
 	r.users++
@@ -192,7 +188,7 @@ func (s *Service) exit(r *room) {
 	s.mu.Unlock()
 	if empty {
 		r.mu.Lock()
-		r.callBackIn(s, 0)
+		r.breakouts.setTimer(0)
 		r.mu.Unlock()
 		s.log.Info("signaling: room empty", slog.String("room", r.id))
 	}
@@ -280,7 +276,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := s.expel(ctx, sess, wire.RemovedByAdmin); refusal != nil {
+	if refusal := r.admission.removeParticipant(ctx, sess, wire.RemovedByAdmin); refusal != nil {
 		return refusal
 	}
 	return nil
@@ -301,7 +297,7 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 		return nil
 	}
 	members := r.close()
-	if _, refusal := s.decide(ctx, r, nil, wire.LobbyClosed, ""); refusal != nil {
+	if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyClosed, ""); refusal != nil {
 		return refusal
 	}
 	for _, sess := range members {

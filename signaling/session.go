@@ -19,47 +19,55 @@ import (
 // client asks for their reply when it comes back.
 const requestTimeout = 10 * time.Second
 
-// Session is one participant's seat, from join to leave, over any number of connections.
+// Session is one participant's signaling session, from join to leave, across any number of
+// connections. It owns the identity, the event log and the reply cache; media belongs to its
+// mediaSession, and everything shared between participants to the room.
 type Session struct {
-	svc         *Service
-	room        *room
-	id          string
-	participant sfu.ParticipantID
-	client      string
-	resume      [sha256.Size]byte // of the resume token
-	direct      bool              // no connection, and none needed: its client made the offer
-	broadcast   *broadcast        // that the seat is of; nil: of a participant
-	since       time.Time
-	limiter     *rate.Limiter
-	loudLimiter *rate.Limiter
-	turn        chan struct{} // holds one element while a request is executed, whatever connection it came by
-	muting      chan struct{} // the same for changes of mute, which hosts make too
-	mayHaveData bool
-	gone        chan struct{} // closed when nothing of the session is left
+	svc              *Service
+	room             *room
+	id               string
+	participant      sfu.ParticipantID
+	client           string
+	resume           [sha256.Size]byte // hash of the resume token
+	direct           bool              // has no signaling connection: the client made the offer
+	broadcast        *audience         // set if this is the roster entry of a broadcast
+	since            time.Time
+	limiter          *rate.Limiter
+	roomEventLimiter *rate.Limiter
+	turn             chan struct{} // semaphore: one request at a time, across connections
+	gone             chan struct{} // closed when the session has released all resources
+	media            mediaSession
 
 	// Guarded by the room's lock.
-	principal Principal
-	name      string
-	place     string   // the breakout room that it is in
-	hand      int64    // when it was raised; 0: it is down
-	spotlight bool     // to be seen large
-	languages []string // that it writes captions in
-	reads     string   // captions in this language; "": none
+	principal  Principal
+	name       string
+	breakoutID string
+	languages  []string // of the captions that it sends
+	reads      string   // language of the captions that it receives; "" for none
 
-	endpoint Endpoint // nil until seated
-	seated   bool
-	ended    bool
-	link     *Link // nil while there is no connection
-	remote   string
-	expiry   *time.Timer
-	absence  int // counts the times that the connection was lost, and that it came back
-	tracks   []*wire.Track
-	data     wire.DataState // "": none
-	events   eventLog
-	replies  replyCache
-	offer    *sfu.Offer // the newest; once answered, its number alone
-	offerSeq int64      // of the event that told of it
-	answered bool       // the newest offer is
+	seated  bool
+	ended   bool
+	link    *Link // nil while disconnected
+	remote  string
+	expiry  *time.Timer
+	absence int // incremented on every disconnect and resume
+	events  eventLog
+	replies replyCache
+}
+
+// newSession returns a session that is not yet a member of the room.
+func newSession(r *room, p Principal, name, client, remote string) *Session {
+	cfg := &r.svc.cfg
+	sess := &Session{
+		svc: r.svc, room: r, id: id.New("s_"), participant: sfu.ParticipantID(id.New("p_")),
+		principal: p, name: name, client: client, remote: remote, since: time.Now(),
+		limiter:          rate.NewLimiter(rate.Limit(cfg.RequestsPerSecond), cfg.RequestBurst),
+		roomEventLimiter: rate.NewLimiter(roomEventsPerSecond, roomEventBurst),
+		turn:             make(chan struct{}, 1), gone: make(chan struct{}),
+		events: eventLog{events: 2 * cfg.QueuedEvents},
+	}
+	sess.media = mediaSession{session: sess, room: r, changing: make(chan struct{}, 1)}
+	return sess
 }
 
 // ending says how a session ends.
@@ -86,7 +94,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	p, room, refusal := s.come(ctx, r.Token, r.Pass)
+	p, room, refusal := s.authenticate(ctx, r.Token, r.Pass)
 	if refusal != nil {
 		return refusal
 	}
@@ -98,23 +106,17 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if p.Name != "" {
 		name = p.Name
 	}
-	sess := &Session{
-		svc: s, room: room, id: id.New("s_"), participant: sfu.ParticipantID(id.New("p_")), principal: p, name: name, client: r.Client,
-		resume: sha256.Sum256([]byte(terms.secret)), since: time.Now(), remote: l.remote,
-		limiter:     rate.NewLimiter(rate.Limit(s.cfg.RequestsPerSecond), s.cfg.RequestBurst),
-		loudLimiter: rate.NewLimiter(loudPerSecond, loudBurst),
-		turn:        make(chan struct{}, 1), muting: make(chan struct{}, 1), gone: make(chan struct{}),
-		events: eventLog{events: 2 * s.cfg.QueuedEvents}, mayHaveData: terms.data,
-	}
+	sess := newSession(room, p, name, r.Client, l.remote)
+	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	if refusal := sess.reserve(); refusal != nil {
 		s.exit(room)
 		return refusal
 	}
-	if r.Data && sess.mayHaveData {
-		sess.data = wire.DataOpen
+	if r.Data && sess.media.dataAllowed {
+		sess.media.data = wire.DataOpen
 	}
 	endpoint, err := s.cfg.Media.Join(ctx, room.id, sfu.JoinOptions{
-		Participant: sess.participant, Label: name, Publish: publish, Data: sess.data != "",
+		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "",
 	})
 	if err != nil {
 		sess.end(ending{})
@@ -122,28 +124,29 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	}
 	ids, err := endpoint.Tracks(ctx)
 	if err != nil {
-		s.release(sess, endpoint)
+		sess.media.closeEndpoint(endpoint)
 		sess.end(ending{})
 		return s.public(err, "join the conference")
 	}
 	s.register(sess)
 	if !sess.sit(l, reqID, endpoint, publish, ids, terms) {
-		s.release(sess, endpoint)
+		sess.media.closeEndpoint(endpoint)
 		<-sess.gone
 		s.unregister(sess)
 		return refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
 	}
 	l.session = sess
 	s.joined(l)
-	sess.comeBack(ctx)
+	room.breakouts.restoreAssignment(ctx, sess)
 	s.counters.joins.Add(1)
 	s.log.Info("signaling: joined", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("role", string(p.Role)), slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", l.remote))
 	return nil
 }
 
-// come finds out who wants to come into which room. On success the room is held for them.
-func (s *Service) come(ctx context.Context, token, pass string) (Principal, *room, *wire.Error) {
+// authenticate verifies a join token and an optional rejoin token. On success the caller holds a
+// reference to the room.
+func (s *Service) authenticate(ctx context.Context, token, pass string) (Principal, *room, *wire.Error) {
 	p, err := s.cfg.Auth.Seat(ctx, token)
 	if err != nil {
 		return p, nil, s.public(err, "check the token")
@@ -155,7 +158,7 @@ func (s *Service) come(ctx context.Context, token, pass string) (Principal, *roo
 	if refusal != nil {
 		return p, nil, refusal
 	}
-	r.recognise(ctx, s, &p, pass)
+	r.admission.applyRejoinToken(ctx, &p, pass)
 	if err = s.cfg.Policy.Join(ctx, p); err != nil {
 		s.exit(r)
 		return p, nil, s.public(err, "decide who may join")
@@ -195,7 +198,7 @@ func (sess *Session) reserve() *wire.Error {
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if refusal := r.bid(sess.principal); refusal != nil {
+	if refusal := r.admission.checkEntry(sess.principal); refusal != nil {
 		return refusal
 	}
 	if len(r.members) >= sess.svc.cfg.Participants {
@@ -216,36 +219,36 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	if sess.ended {
 		return false
 	}
-	sess.endpoint, sess.seated, sess.link = endpoint, true, l
+	sess.media.endpoint, sess.seated, sess.link = endpoint, true, l
 	ok := &wire.JoinOK{
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
 		Room: r.id, Limits: sess.svc.cfg.limits(), ICEServers: t.ice,
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
-		Pass: t.pass, Door: r.door.Door, Breakouts: r.besides(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
+		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 	}
 	if sess.principal.Role == wire.RoleHost {
-		ok.Knocks = r.waiting()
+		ok.Knocks = r.lobby.queue.Knockers()
 	}
-	if !sess.mayHaveData {
+	if !sess.media.dataAllowed {
 		ok.Limits.DataBytes = 0
 	}
 	for _, p := range publish {
-		sess.addTrack(newTrack(ids[p.Source], p))
+		sess.media.addTrack(newTrack(ids[p.Source], p))
 		ok.Tracks = append(ok.Tracks, wire.OwnTrack{Source: wire.Source(p.Source), Track: string(ids[p.Source])})
 	}
 	r.seated = append(r.seated, sess)
 	sess.arrived()
-	r.recast()
-	r.attend()
-	ok.Roster = r.roster(sess.place)
+	r.broadcast.refreshProgram()
+	r.lobby.updateHosted()
+	ok.Roster = r.roster(sess.breakoutID)
 	l.seated()
 	l.reply(reqID, ok)
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
-	sess.introduce()
-	if who := r.speakers[sess.place]; who != "" {
-		sess.tell(&wire.Speaker{Participant: who})
+	sess.announceJoin()
+	if who := r.speakers[sess.breakoutID]; who != "" {
+		sess.sendEvent(&wire.Speaker{Participant: who})
 	}
 	return true
 }
@@ -340,17 +343,14 @@ func (sess *Session) end(how ending) {
 		return
 	}
 	if how.final != nil {
-		sess.tell(how.final)
+		sess.sendEvent(how.final)
 	}
 	sess.ended = true
-	link, endpoint, expiry, seated := sess.link, sess.endpoint, sess.expiry, sess.seated
-	sess.link, sess.endpoint, sess.expiry = nil, nil, nil
+	link, endpoint, expiry, seated := sess.link, sess.media.endpoint, sess.expiry, sess.seated
+	sess.link, sess.media.endpoint, sess.expiry = nil, nil, nil
 	r.unseat(sess, how.reason)
-	if r.cast != nil && r.cast == sess.broadcast {
-		r.cast = nil
-		r.unwatched = how.final != nil // somebody has removed it
-	}
-	r.recast()
+	r.broadcast.detachAudience(sess.broadcast, how.final != nil) // a final event means removal
+	r.broadcast.refreshProgram()
 	r.mu.Unlock()
 
 	if expiry != nil {
@@ -363,10 +363,10 @@ func (sess *Session) end(how ending) {
 		link.shut(how.code, how.text)
 	}
 	if endpoint != nil {
-		sess.svc.release(sess, endpoint)
+		sess.media.closeEndpoint(endpoint)
 	}
 	if sess.broadcast != nil {
-		sess.broadcast.finish(r, sess.svc)
+		r.broadcast.stop(sess.broadcast)
 	}
 	if seated {
 		sess.svc.log.Info("signaling: left", slog.String("room", r.id), slog.String("participant", string(sess.participant)),
@@ -377,37 +377,31 @@ func (sess *Session) end(how ending) {
 	close(sess.gone)
 }
 
-// release closes an endpoint that no session holds any more.
-func (s *Service) release(sess *Session, e Endpoint) {
-	if err := e.Close(); err != nil {
-		s.log.Error("signaling: close an endpoint", slog.String("participant", string(sess.participant)), slog.Any("error", err))
-	}
+// report sends an event to the session's breakout, the session included. The room's lock is held.
+func (sess *Session) report(e wire.Event) { sess.room.report(sess.breakoutID, nil, e) }
+
+// announceJoin sends the joined event to the other participants. The room's lock is held.
+func (sess *Session) announceJoin() {
+	sess.room.report(sess.breakoutID, sess, &wire.Joined{Participant: sess.describe()})
 }
 
-// report tells those in the same place, the session itself included, something about it. The room's lock is held.
-func (sess *Session) report(e wire.Event) { sess.room.report(sess.place, nil, e) }
-
-// introduce tells the others that somebody came. The room's lock is held.
-func (sess *Session) introduce() {
-	sess.room.report(sess.place, sess, &wire.Joined{Participant: sess.describe()})
-}
-
-// emit tells the session's client something.
+// emit is sendEvent for callers that do not hold the room's lock.
 func (sess *Session) emit(e wire.Event) {
 	sess.room.mu.Lock()
 	defer sess.room.mu.Unlock()
-	sess.tell(e)
+	sess.sendEvent(e)
 }
 
-// tell is emit with the room's lock held.
-func (sess *Session) tell(e wire.Event) {
+// sendEvent sends an event to the session's client. The room's lock is held.
+func (sess *Session) sendEvent(e wire.Event) {
 	if body, ok := sess.room.encode(e); ok {
-		sess.add(body, true)
+		sess.enqueueEvent(body, true)
 	}
 }
 
-// add gives the session its next event, and has it and those before sent, now or by and by. The room's lock is held.
-func (sess *Session) add(b wire.Body, now bool) {
+// enqueueEvent numbers an event and queues it; with now set, the queue is flushed. The room's lock
+// is held.
+func (sess *Session) enqueueEvent(b wire.Body, now bool) {
 	if sess.ended || sess.direct {
 		return
 	}
@@ -421,36 +415,35 @@ func (sess *Session) add(b wire.Body, now bool) {
 	}
 }
 
-// quiet says whether a host lets nothing through that they write. The room's lock is held.
-func (sess *Session) quiet() bool { return sess.room.quiet[sess.principal.pass.Holder] }
-
 // describe returns the session as the others see it. The room's lock is held.
 func (sess *Session) describe() wire.Participant {
+	signals := sess.room.reactions.board.Signals(string(sess.participant))
 	p := wire.Participant{
 		ID: string(sess.participant), Name: sess.name, Role: sess.principal.Role, Connected: sess.link != nil || sess.direct,
 		Broadcast: sess.broadcast != nil,
-		Tracks:    make([]wire.Track, 0, len(sess.tracks)), Data: sess.data,
-		Hand: sess.hand, Spotlight: sess.spotlight, Quiet: sess.quiet(), Captions: slices.Clone(sess.languages),
+		Tracks:    make([]wire.Track, 0, len(sess.media.tracks)), Data: sess.media.data,
+		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),
 		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata,
 	}
-	for _, t := range sess.tracks {
+	for _, t := range sess.media.tracks {
 		p.Tracks = append(p.Tracks, *t)
 	}
 	return p
 }
 
-// addTrack takes a new own track in. The room's lock is held.
-func (sess *Session) addTrack(t *wire.Track) {
-	sess.tracks = append(sess.tracks, t)
-	sess.room.owners[t.ID] = sess
+// update calls change with the room's lock held, and announces the participant's new state if
+// change reports true.
+func (sess *Session) update(change func() bool) {
+	sess.room.mu.Lock()
+	defer sess.room.mu.Unlock()
+	if !sess.ended && change() {
+		sess.report(&wire.Updated{Participant: sess.describe()})
+	}
 }
 
-// track returns an own track, nil if there is none. The room's lock is held.
-func (sess *Session) track(id string) *wire.Track {
-	for _, t := range sess.tracks {
-		if t.ID == id {
-			return t
-		}
-	}
-	return nil
+// currentPrincipal returns a copy of the principal, whose role a host may change at any time.
+func (sess *Session) currentPrincipal() Principal {
+	sess.room.mu.Lock()
+	defer sess.room.mu.Unlock()
+	return sess.principal
 }

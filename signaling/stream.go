@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -138,7 +136,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	sess := s.direct(room, p, name, &r)
+	sess := newDirectSession(room, p, name, &r)
 	if refusal := sess.reserve(); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
@@ -152,7 +150,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	}
 	s.register(sess)
 	if !sess.sitDirect(endpoint, answer) {
-		s.release(sess, endpoint)
+		sess.media.closeEndpoint(endpoint)
 		<-sess.gone
 		s.unregister(sess)
 		return nil, nil, refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
@@ -166,13 +164,11 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	}, answer, nil
 }
 
-// direct makes a session that has no connection, and needs none.
-func (s *Service) direct(room *room, p Principal, name string, r *StreamRequest) *Session {
-	return &Session{
-		svc: s, room: room, id: id.New("s_"), participant: sfu.ParticipantID(id.New("p_")), principal: p, name: name, client: r.Client,
-		direct: true, since: time.Now(), remote: r.Remote, limiter: rate.NewLimiter(0, 0), loudLimiter: rate.NewLimiter(0, 0),
-		turn: make(chan struct{}, 1), muting: make(chan struct{}, 1), gone: make(chan struct{}),
-	}
+// newDirectSession returns a session without a signaling connection.
+func newDirectSession(room *room, p Principal, name string, r *StreamRequest) *Session {
+	sess := newSession(room, p, name, r.Client, r.Remote)
+	sess.direct = true
+	return sess
 }
 
 // sources says what the sections of a publisher's offer carry: the first sound and the first picture, and what comes with them.
@@ -203,17 +199,17 @@ func (sess *Session) sitDirect(endpoint Endpoint, answer *sfu.Offer) bool {
 	if sess.ended {
 		return false
 	}
-	sess.endpoint = endpoint
+	sess.media.endpoint = endpoint
 	if answer != nil {
 		for _, x := range answer.Sections {
 			if x.Direction == sfu.RecvOnly && !x.Rejected {
-				sess.addTrack(newTrack(x.Track, sfu.Publish{Source: x.Source, Codec: strings.ToLower(x.Codecs[0].Name), Simulcast: len(x.RIDs) > 1}))
+				sess.media.addTrack(newTrack(x.Track, sfu.Publish{Source: x.Source, Codec: strings.ToLower(x.Codecs[0].Name), Simulcast: len(x.RIDs) > 1}))
 			}
 		}
 	}
 	sess.seated = true
 	r.seated = append(r.seated, sess)
 	sess.arrived()
-	sess.introduce()
+	sess.announceJoin()
 	return true
 }

@@ -82,11 +82,11 @@ func TestReactions(t *testing.T) {
 			a.refused(wire.BadRequest, &wire.React{Emoji: s})
 		}
 		a.refused(wire.TooLarge, &wire.React{Emoji: strings.Repeat("👏", 17)})
-		for range loudBurst - 1 {
+		for range roomEventBurst - 1 {
 			must[*wire.ReactOK](a, &wire.React{Emoji: "🎉"})
 		}
 		a.refused(wire.RateLimited, &wire.React{Emoji: "🎉"})
-		time.Sleep(time.Second / loudPerSecond)
+		time.Sleep(time.Second / roomEventsPerSecond)
 		must[*wire.ReactOK](a, &wire.React{Emoji: "🎉"})
 	})
 }

@@ -1,0 +1,194 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Door is the admission policy of a room. A Directory stores it for the lifetime of the room, also
+// between meetings.
+type Door struct {
+	wire.Door
+	Barred []string // revoked rejoin tokens, by token id or holder id
+}
+
+// maxBarred limits Door.Barred; the oldest entries are dropped first.
+const maxBarred = 500
+
+func (d Door) bars(p Pass) bool {
+	return slices.Contains(d.Barred, p.Holder) || slices.Contains(d.Barred, p.ID)
+}
+
+// Pass is the claims of a rejoin token, which readmits a participant with the same role. Every
+// session gets a new one.
+type Pass struct {
+	Room   string
+	Role   wire.Role
+	Holder string // the same for all consecutive sessions of one person in the room
+	ID     string
+}
+
+// Passes issues and verifies rejoin tokens. Tokens implements it.
+type Passes interface {
+	// Pass verifies a token for the room and returns its claims.
+	Pass(ctx context.Context, token, room string) (Pass, error)
+	// IssuePass returns a token with the claims.
+	IssuePass(ctx context.Context, p Pass) (string, error)
+}
+
+// NoPasses issues no rejoin tokens: a participant whose session has ended must knock again.
+type NoPasses struct{}
+
+// Pass rejects every token.
+func (NoPasses) Pass(context.Context, string, string) (Pass, error) {
+	return Pass{}, refuse(wire.Unauthorized, "the rejoin token is not valid on this server", "")
+}
+
+// IssuePass returns no token.
+func (NoPasses) IssuePass(context.Context, Pass) (string, error) { return "", nil }
+
+// roomAdmission enforces the admission policy of one room and writes changes through to the
+// Directory.
+type roomAdmission struct {
+	room     *room
+	updating chan struct{} // semaphore: one policy change at a time
+
+	// Guarded by the room's lock.
+	policy Door
+	loaded bool
+}
+
+// open takes a reference to a room, like enter, and loads its admission policy.
+func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
+	r, refusal := s.enter(id)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if err := r.admission.loadPolicy(ctx); err != nil {
+		s.exit(r)
+		return nil, s.public(err, "load the admission policy")
+	}
+	return r, nil
+}
+
+func (a *roomAdmission) loadPolicy(ctx context.Context) error {
+	r := a.room
+	r.mu.Lock()
+	loaded := a.loaded
+	r.mu.Unlock()
+	if loaded {
+		return nil
+	}
+	policy, err := r.svc.cfg.Directory.Door(ctx, r.id)
+	if err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !a.loaded { // a concurrent load may have won, and the policy may have changed since
+		a.policy, a.loaded = policy, true
+	}
+	return nil
+}
+
+// applyRejoinToken gives the principal the claims of a new rejoin token. With a valid earlier token
+// the principal keeps its holder id and role, and skips the lobby.
+func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, token string) {
+	r := a.room
+	p.admitted = p.admitted || p.Role != wire.RoleParticipant // only a host grants other roles
+	p.pass = Pass{Room: r.id, Role: p.Role, Holder: id.New("h_"), ID: id.New("v_")}
+	if token == "" {
+		return
+	}
+	old, err := r.svc.cfg.Passes.Pass(ctx, token, r.id)
+	if err != nil {
+		return // an expired token must not keep out a client that could join without one
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if a.policy.bars(old) {
+		return
+	}
+	p.admitted, p.pass.Holder = true, old.Holder
+	if p.Role != wire.RoleHost {
+		p.Role, p.pass.Role = old.Role, old.Role
+	}
+}
+
+// checkEntry returns the reason why a principal may not join, or nil. The room's lock is held.
+func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
+	switch {
+	case a.room.closed:
+		return refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+	case p.admitted:
+		return nil
+	case a.policy.Locked:
+		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
+	case a.policy.Lobby:
+		return refuse(wire.InLobby, "a host must admit you", "send knock and wait")
+	}
+	return nil
+}
+
+// updatePolicy stores a change in the Directory and then applies it.
+func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *wire.Error {
+	r := a.room
+	select {
+	case a.updating <- struct{}{}:
+	case <-ctx.Done():
+		return r.svc.public(ctx.Err(), "change the admission policy")
+	}
+	defer func() { <-a.updating }()
+	r.mu.Lock()
+	policy := Door{a.policy.Door, slices.Clone(a.policy.Barred)}
+	r.mu.Unlock()
+	change(&policy)
+	if err := r.svc.cfg.Directory.SetDoor(ctx, r.id, policy); err != nil {
+		return r.svc.public(err, "change the admission policy")
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a.policy = policy
+	return nil
+}
+
+// revokeHolder revokes all rejoin tokens of a holder.
+func (a *roomAdmission) revokeHolder(ctx context.Context, holder string) *wire.Error {
+	return a.updatePolicy(ctx, func(d *Door) {
+		d.Barred = append(d.Barred, holder)
+		d.Barred = d.Barred[max(0, len(d.Barred)-maxBarred):]
+	})
+}
+
+// removeParticipant ends a session and revokes its rejoin tokens, so that the participant can
+// return only as a newcomer.
+func (a *roomAdmission) removeParticipant(ctx context.Context, target *Session, reason wire.RemovedReason) *wire.Error {
+	refusal := a.revokeHolder(ctx, target.currentPrincipal().Person())
+	target.end(ending{reason: wire.LeftRemoved, final: &wire.Removed{Reason: reason}, code: wire.CloseRemoved, text: "removed"})
+	return refusal
+}
+
+func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.SetDoor) (wire.Reply, *wire.Error) {
+	if refusal := sess.authorizeModeration(ctx); refusal != nil {
+		return nil, refusal
+	}
+	if refusal := a.updatePolicy(ctx, func(d *Door) { d.Door = q.Door }); refusal != nil {
+		return nil, refusal
+	}
+	r := a.room
+	r.mu.Lock()
+	r.sendToAll(everywhere, &wire.DoorChanged{Door: q.Door, By: string(sess.participant)})
+	r.mu.Unlock()
+	sess.moderated("door", nil)
+	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", q.Door.Lobby), slog.Bool("locked", q.Door.Locked))
+	if !q.Door.Lobby && !q.Door.Locked {
+		if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, string(sess.participant)); refusal != nil {
+			return nil, refusal
+		}
+	}
+	return &wire.SetDoorOK{}, nil
+}
