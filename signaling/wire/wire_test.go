@@ -251,7 +251,7 @@ func TestGeneratedTypes(t *testing.T) {
 
 // A7: docs/signaling.md names every message with its fields, every code and every close code.
 func TestDocumentation(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "signaling.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "signaling.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
