@@ -61,7 +61,7 @@ type Config struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Publish is what is published at once, so that the first offer has room for it: Local returns the tracks.
 	Publish []Publication
-	// Data asks for data channels (docs/data.md). Whether there are any, Limits().DataBytes says.
+	// Data asks for data channels (docs/reference/signaling.md). Whether there are any, Limits().DataBytes says.
 	Data bool
 	// AutoSubscribe subscribes to every track of the others, as long as there are slots.
 	AutoSubscribe bool

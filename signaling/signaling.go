@@ -1,5 +1,5 @@
 // Package signaling is the use-cases of a meeting: open one, join, publish, subscribe, mute, moderate, chat, leave; and the protocol
-// session that carries them over a connection which may break and come back (docs/signaling.md).
+// session that carries them over a connection which may break and come back (docs/reference/signaling.md).
 //
 // It owns rooms and their rosters, sessions with their event numbers and replayable replies, and the rules of who may do what.
 // It promises that events of a session have no gaps and no repetitions, also across a lost connection; that a request which is sent

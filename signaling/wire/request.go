@@ -12,7 +12,7 @@ type Join struct {
 	Pass string `json:"pass,omitempty" limit:"2048 bytes"`
 	// What is published at once, so that the first offer has room for it. The sections of the first offer are in this order.
 	Publish []Publication `json:"publish,omitempty" limit:"8 items"`
-	// Wants data channels: the first offer has a section for them, if the server has any and lets the participant (docs/data.md).
+	// Wants data channels: the first offer has a section for them, if the server has any and lets the participant (docs/reference/signaling.md).
 	Data bool `json:"data,omitempty"`
 	// Software of the client, such as "web/1"; goes to the server's log only.
 	Client string `json:"client,omitempty" limit:"64 characters"`
@@ -78,7 +78,7 @@ type View struct {
 	Videos int `json:"videos,omitempty"`
 }
 
-// Data asks for data channels later than at the join: the next offer has a section for them (docs/data.md). Who has some keeps them.
+// Data asks for data channels later than at the join: the next offer has a section for them (docs/reference/signaling.md). Who has some keeps them.
 type Data struct{}
 
 // TrackView says how a track is shown.

@@ -2,7 +2,7 @@
 // JSON bodies of the HTTP calls around it.
 //
 // It owns the types, their limits, the strict decoder for what clients send and the encoder for what servers send. The web
-// client's types (web/src/wire.ts) are generated from it, so both ends are written against one text; docs/signaling.md
+// client's types (web/src/wire.ts) are generated from it, so both ends are written against one text; docs/reference/signaling.md
 // describes it for everybody else.
 //
 // It promises that a decoded request has every required field, of the right type, inside its limits and with known values in

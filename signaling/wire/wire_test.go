@@ -249,7 +249,7 @@ func TestGeneratedTypes(t *testing.T) {
 	}
 }
 
-// A7: docs/signaling.md names every message with its fields, every code and every close code.
+// A7: docs/reference/signaling.md names every message with its fields, every code and every close code.
 func TestDocumentation(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "signaling.md"))
 	if err != nil {

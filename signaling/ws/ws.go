@@ -1,5 +1,5 @@
 // Package ws is the front door of the signaling for browsers and SDKs: the WebSocket at /ws and the two HTTP calls before it
-// (docs/signaling.md).
+// (docs/reference/signaling.md).
 //
 // It owns the sockets: it checks where they come from, reads frames with a bound, writes with a time limit, finds dead ones by
 // WebSocket pings, and closes them with the code that package signaling names. It promises that a connection is disconnected from

@@ -58,7 +58,7 @@ export interface JoinRequest {
   publish?: Publication[];
   /**
    * Wants data channels: the first offer has a section for them, if the server has any and lets the participant
-   * (docs/data.md).
+   * (docs/reference/signaling.md).
    */
   data?: boolean;
   /** Software of the client, such as "web/1"; goes to the server's log only. At most 64 characters. */
@@ -178,8 +178,8 @@ export interface TrackView {
 }
 
 /**
- * DataRequest asks for data channels later than at the join: the next offer has a section for them (docs/data.md). Who
- * has some keeps them.
+ * DataRequest asks for data channels later than at the join: the next offer has a section for them
+ * (docs/reference/signaling.md). Who has some keeps them.
  */
 export interface DataRequest {
   type: "data";
