@@ -318,6 +318,10 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 	if held == nil {
 		return codeAllocationMismatch, nil
 	}
+	if r.method == methodConnect && !held.acceptsConnect(r.key) {
+		s.counters.connectsRefused.Add(1)
+		return codeBadRequest, nil
+	}
 	if r.method == methodChannelBind {
 		number, ok := m.Attr(attrChannelNumber)
 		if !ok || len(number) != 4 || !isChannelData(number) || len(addresses) != 1 {
@@ -327,6 +331,14 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 	}
 	r.peers = addresses
 	return s.checkPeers(r, held, addresses), nil
+}
+
+// acceptsConnect reports whether a is a TCP allocation whose control connection is from
+// (RFC 6062 §5.2). pion/turn dials the peer on the goroutine that read the request. Only a control
+// connection has such a goroutine to itself; UDP listeners and the virtual socket share theirs
+// among all clients.
+func (a *allocation) acceptsConnect(from key) bool {
+	return a.rel.tcp && a.inner == from && a.other.Load() == nil
 }
 
 func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) int {

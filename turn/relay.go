@@ -156,7 +156,17 @@ func (r relays) AllocateConn(c pion.AllocateConnConfig) (net.Conn, error) {
 		return nil, errForbidden
 	}
 	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from.local), Timeout: dialLimit, Control: share}
-	conn, err := d.Dial(c.Network, c.RemoteAddr.String())
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() { // The dial must not outlive the allocation or the server.
+		select {
+		case <-from.free:
+		case <-r.closing:
+		case <-ctx.Done():
+		}
+		cancel()
+	}()
+	conn, err := d.DialContext(ctx, c.Network, c.RemoteAddr.String())
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import "sync/atomic"
 
 // counters are counted by whoever is at work.
 type counters struct {
-	sentAway                                             atomic.Uint64
+	sentAway, connectsRefused                            atomic.Uint64
 	ended, moved, overflows                              atomic.Uint64
 	created, deleted                                     atomic.Uint64
 	malformed, strayIndications, strayChannelData        atomic.Uint64
@@ -60,6 +60,7 @@ type RequestStats struct {
 	QuotaRefused     uint64 `metric:"quota_refused_total" help:"Requests refused by an allocation quota."`
 	PeerForbidden    uint64 `metric:"peer_forbidden_total" help:"Requests refused because the peer address is not allowed."`
 	SentAway         uint64 `metric:"sent_away_total" help:"Clients redirected to an alternate server."`
+	ConnectsRefused  uint64 `metric:"connects_refused_total" help:"Connect requests refused because the allocation is not a TCP allocation."`
 }
 
 // AuthStats counts requests by what became of their credentials.
@@ -112,6 +113,7 @@ func (s *Server) Stats() Stats {
 		Fallbacks:   FallbackStats{Full: c.full.Load(), NotTaken: c.notTaken.Load(), Lost: c.lost.Load(), GuardErrors: c.unguarded.Load()},
 		Requests: RequestStats{
 			Bindings: c.bindings.Load(), ConnectionsBound: c.bound.Load(), QuotaRefused: c.quota.Load(), PeerForbidden: c.forbidden.Load(), SentAway: c.sentAway.Load(),
+			ConnectsRefused: c.connectsRefused.Load(),
 		},
 		Auth: AuthStats{
 			Authenticated: c.authenticated.Load(), None: c.unauthenticated.Load(), Incomplete: c.badCredentials.Load(),
