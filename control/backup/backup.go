@@ -1,12 +1,17 @@
-// Package backup writes everything that an appliance cannot make again into one encrypted file, and puts it back.
+// Package backup writes the state that an installation cannot recreate to one encrypted file, and
+// restores it.
 //
-// It owns the format (docs/backup.md): an age file, in it a tar archive of the files, of every row of the database as of one moment,
-// and last a manifest with the SHA-256 of each entry. An incremental one leaves out the rows that a full one has. It promises that a
-// backup is made beside a process that serves; that one which was cut short, changed or made for another key is refused before anything
-// is touched; that Verify loads it into a database of its own and compares that row by row; and that nothing there is overwritten
-// without force.
+// Call [Write] to make a backup, and [Open] followed by [Opened.Verify] or [Opened.Restore] to read
+// one. A backup is an age file that holds a tar archive of the files, a consistent snapshot of all
+// database rows, and a manifest with the SHA-256 of each entry. An incremental backup omits the
+// rows that its full backup has. The package guarantees that:
+//   - a backup can be made while the service runs;
+//   - a backup that is truncated, modified or encrypted to another key is refused before anything
+//     is changed;
+//   - Verify loads the backup into a temporary database and compares every row;
+//   - Restore overwrites nothing unless forced.
 //
-// It does not keep recordings, which are large and files already, and it does not say when backups are made: package regular does.
+// Recordings are not included. Package regular schedules backups.
 package backup
 
 import (
@@ -243,7 +248,7 @@ type Opened struct {
 func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err error) {
 	plain, err := age.Decrypt(r, identities...)
 	if err != nil {
-		return nil, fmt.Errorf("backup: decrypt: %w (another passphrase or key, or no backup)", err)
+		return nil, fmt.Errorf("backup: decrypt: %w (wrong passphrase or key, or not a backup file)", err)
 	}
 	o := &Opened{}
 	if o.aside, err = newAside(dir); err != nil {
@@ -260,11 +265,11 @@ func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err e
 	}
 	// Behind the archive is nothing but its padding; the last chunk of age is there only if the file is whole.
 	if _, err := io.Copy(io.Discard, plain); err != nil {
-		return nil, fmt.Errorf("backup: damaged or cut short: %w", err)
+		return nil, fmt.Errorf("backup: damaged or truncated: %w", err)
 	}
 	m := o.Manifest
 	if m.Format != formatFull && m.Format != formatIncremental {
-		return nil, fmt.Errorf("backup: format %d, this program knows %d and %d", m.Format, formatFull, formatIncremental)
+		return nil, fmt.Errorf("backup: unsupported format %d: this version reads formats %d and %d", m.Format, formatFull, formatIncremental)
 	}
 	own := make([]Entry, 0, len(found))
 	for _, e := range m.Entries {
@@ -275,7 +280,7 @@ func Open(r io.Reader, dir string, identities ...age.Identity) (_ *Opened, err e
 		}
 	}
 	if !slices.Equal(own, found) || (m.Full != "") != (m.Format == formatIncremental) || len(o.lacks) > 0 && m.Full == "" {
-		return nil, errors.New("backup: what is in it is not what its manifest says")
+		return nil, errors.New("backup: the contents do not match the manifest")
 	}
 	return o, nil
 }
@@ -296,10 +301,10 @@ func (o *Opened) Complete(full io.Reader, identities ...age.Identity) (err error
 	for _, e := range o.lacks {
 		from, ok := has[e.SHA256]
 		if !ok {
-			return fmt.Errorf("backup: that is not the full backup it was made on: %s is", o.Manifest.Full)
+			return fmt.Errorf("backup: wrong full backup: this incremental backup needs %s", o.Manifest.Full)
 		}
 		if !strings.HasPrefix(e.Name, rowsPrefix) || !inside(e.Name) {
-			return fmt.Errorf("backup: entry %q points elsewhere", e.Name)
+			return fmt.Errorf("backup: entry %q has a path outside the archive", e.Name)
 		}
 		to := filepath.Join(o.dir, filepath.FromSlash(e.Name))
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.Link(filepath.Join(f.dir, filepath.FromSlash(from)), to)); err != nil {
@@ -319,14 +324,14 @@ func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
 	for {
 		h, err := t.Next()
 		if err != nil {
-			return nil, fmt.Errorf("backup: damaged or cut short: no manifest: %w", err)
+			return nil, fmt.Errorf("backup: damaged or truncated: no manifest: %w", err)
 		}
 		if h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > entryLimit || len(found) == entries {
-			return nil, fmt.Errorf("backup: entry %q is none of a backup", h.Name)
+			return nil, fmt.Errorf("backup: entry %q has an invalid type or size, or there are too many entries", h.Name)
 		}
 		content, err := io.ReadAll(io.LimitReader(t, entryLimit))
 		if err != nil {
-			return nil, fmt.Errorf("backup: damaged or cut short: %w", err)
+			return nil, fmt.Errorf("backup: damaged or truncated: %w", err)
 		}
 		if h.Name == manifestName {
 			if err := json.Unmarshal(content, &o.Manifest); err != nil {
@@ -335,7 +340,7 @@ func (o *Opened) unpack(t *tar.Reader) (found []Entry, err error) {
 			return found, nil
 		}
 		if !inside(h.Name) {
-			return nil, fmt.Errorf("backup: entry %q points elsewhere", h.Name)
+			return nil, fmt.Errorf("backup: entry %q has a path outside the archive", h.Name)
 		}
 		file := filepath.Join(o.dir, filepath.FromSlash(h.Name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {

@@ -51,7 +51,7 @@ func encodeRow(values []any) ([]byte, error) {
 			out[i] = map[string]string{"b": base64.StdEncoding.EncodeToString(v)}
 		case string:
 			if !utf8.ValidString(v) || strings.ContainsRune(v, 0) {
-				return nil, errors.New("a text that is no UTF-8, or has a NUL")
+				return nil, errors.New("text is not valid UTF-8 or contains a NUL")
 			}
 			out[i] = v
 		default:
@@ -70,7 +70,7 @@ func decodeRow(line []byte) ([]any, error) {
 		return nil, err
 	}
 	if _, err := d.Token(); out == nil || !errors.Is(err, io.EOF) {
-		return nil, errors.New("a row is one array")
+		return nil, errors.New("a row must be a single JSON array")
 	}
 	for i, v := range out {
 		var err error
@@ -81,7 +81,7 @@ func decodeRow(line []byte) ([]any, error) {
 		case map[string]any:
 			out[i], err = tagged(v)
 		default:
-			err = fmt.Errorf("%T is no value", v)
+			err = fmt.Errorf("unsupported value of type %T", v)
 		}
 		if err != nil {
 			return nil, err
@@ -101,13 +101,13 @@ func tagged(v map[string]any) (any, error) {
 	if f, ok := v["f"].(string); ok && len(v) == 1 {
 		return strconv.ParseFloat(f, 64)
 	}
-	return nil, errors.New("an object is no value")
+	return nil, errors.New("unsupported JSON object in a row")
 }
 
 // Load fills an empty database with the rows of the backup, and sees that they are all there.
 func (o *Opened) Load(ctx context.Context, cfg store.Config) error {
 	if len(o.lacks) > 0 {
-		return fmt.Errorf("backup: it is incremental: the full backup %s is needed, too", o.Manifest.Full)
+		return fmt.Errorf("backup: this incremental backup also needs the full backup %s", o.Manifest.Full)
 	}
 	err := store.Load(ctx, cfg, o.Manifest.Versions, func(put func(store.Table, []any) error) error {
 		for _, e := range o.Manifest.Entries {
@@ -135,7 +135,7 @@ func (o *Opened) loadFile(name string, put func(store.Table, []any) error) error
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, entryLimit)
 	if !lines.Scan() {
-		return errors.Join(errors.New("no first line"), lines.Err())
+		return errors.Join(errors.New("missing header line"), lines.Err())
 	}
 	var t store.Table
 	if err := json.Unmarshal(lines.Bytes(), &t); err != nil {
@@ -169,15 +169,15 @@ func (o *Opened) compare(ctx context.Context, cfg store.Config) (err error) {
 		got[t.Name] = got[t.Name].with(t, line)
 		return err
 	}); err != nil {
-		return fmt.Errorf("backup: read again: %w", err)
+		return fmt.Errorf("backup: read back: %w", err)
 	}
 	for name, want := range o.Manifest.Tables {
 		if got[name] != want {
-			return fmt.Errorf("backup: table %s came back with %d rows that are not the %d of the backup", name, got[name].Rows, want.Rows)
+			return fmt.Errorf("backup: restored table %s (%d rows) differs from the backup (%d rows)", name, got[name].Rows, want.Rows)
 		}
 	}
 	if len(got) != len(o.Manifest.Tables) {
-		return errors.New("backup: there are tables that the backup does not have")
+		return errors.New("backup: the restored database has tables that are not in the backup")
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (o *Opened) Verify(ctx context.Context, domains []*store.Domain) error {
 	}
 	db, err := store.Open(ctx, cfg)
 	if err != nil {
-		return fmt.Errorf("backup: bring up to date: %w", err)
+		return fmt.Errorf("backup: migrate: %w", err)
 	}
 	return db.Close()
 }
@@ -227,7 +227,7 @@ func (o *Opened) Restore(ctx context.Context, dir string, cfg store.Config, forc
 
 func absent(name string) error {
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
-		return errors.Join(fmt.Errorf("backup: %s is there already: %w", name, fs.ErrExist), err)
+		return errors.Join(fmt.Errorf("backup: %s: %w", name, fs.ErrExist), err)
 	}
 	return nil
 }

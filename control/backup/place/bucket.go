@@ -37,7 +37,7 @@ func NewBucket(at, key string, transport http.RoundTripper) (*Bucket, error) {
 	}
 	bucket, folder, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
 	if bucket == "" {
-		return nil, fmt.Errorf("place: %s: want https://host/bucket or https://host/bucket/folder", at)
+		return nil, fmt.Errorf("place: %s: want https://host/bucket or https://host/bucket/prefix", at)
 	}
 	store, err := minio.New(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"), Transport: transport, MaxRetries: tries,

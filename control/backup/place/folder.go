@@ -1,6 +1,7 @@
-// Package place has the places that backups can be kept in: a folder, such as a mounted share, and a bucket of an S3-compatible store.
+// Package place implements backup destinations: a directory, such as a mounted share, and a bucket
+// in an S3-compatible object store.
 //
-// Both put a file whole or not at all. They know nothing of what is in it.
+// Both store a file atomically and treat its contents as opaque.
 package place
 
 import (

@@ -1,12 +1,16 @@
-// Package regular makes backups by itself, keeps them somewhere else, and proves them.
+// Package regular schedules backups, uploads them, verifies them and prunes old ones.
 //
-// It owns when backups are made, which ones may go, and what is remembered of them in a folder of the data folder. A [Keeper] looks
-// after the backups of one trust domain in one place: a full one each day, one of what has changed each hour, and every four weeks it
-// fetches the newest back and loads it. What fails is told once, tried again, and is no concern of what serves.
+// Call [Open], then [Keeper.Run]. A Keeper manages the backups of one trust domain in one
+// destination: full and incremental backups at the configured intervals, and a test restore of the
+// newest backup every four weeks. It guarantees that:
+//   - a failure is logged once, is retried, and does not affect the running service;
+//   - it removes only backups that carry this installation's ID, and logs each removal;
+//   - it keeps the three newest full backups of this installation, however old they are;
+//   - it removes nothing while the last test restore has failed.
 //
-// Backups are for public keys whose other half is elsewhere. So that they can be proved, each is for a further key as well, which is
-// made with every full backup and forgotten with the next: it opens what this machine has anyhow. Nobody else knows even its public
-// half, so a file that it opens is this machine's own.
+// Backups are encrypted to public keys whose private halves are kept elsewhere. For test restores
+// each is also encrypted to a local key, which is replaced with every full backup. That key's
+// public half never leaves the host, so a file that it decrypts was made here.
 package regular
 
 import (
@@ -71,7 +75,11 @@ type Keeper struct {
 	file   string // where what is remembered is
 	known  memory
 	status Status
-	failed map[string]bool // what has been told
+	failed map[string]bool // operations whose failure has been logged
+
+	installation string          // ID that this installation's backups carry
+	foreign      map[string]bool // backups known to carry another ID or none
+	retained     int             // number of expired foreign backups last logged
 }
 
 // memory is what is kept over a restart, with what opens the backups since the last full one.
@@ -80,6 +88,8 @@ type memory struct {
 	Made  time.Time   `json:"made"` // the full one; zero: another one is due
 	Bytes int64       `json:"bytes"`
 	Trial string      `json:"trial"`
+
+	Installation string `json:"installation,omitempty"` // ID that the full backup carries
 }
 
 // Open returns a keeper, which Run runs.
@@ -90,17 +100,23 @@ func Open(cfg Config) (*Keeper, error) {
 	if err := atomicfile.Folder(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
-	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}}
+	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}, foreign: map[string]bool{}}
+	if err := k.loadInstallationID(); err != nil {
+		return nil, fmt.Errorf("backup: installation ID: %w", err)
+	}
 	text, err := os.ReadFile(k.file)
 	if err == nil {
 		err = json.Unmarshal(text, &k.known)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		k.log.Warn("what was remembered of the last full backup cannot be read: another one is made", "err", err)
+		k.log.Warn("cannot read the state of the last full backup; the next backup will be a full one", "err", err)
 		k.known = memory{}
 	}
+	if k.known.Installation != k.installation {
+		k.known.Made = time.Time{} // After an upgrade or a restore, start with a full backup.
+	}
 	if k.status, err = Read(cfg.Dir, cfg.Where); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		k.log.Warn("what was remembered of the last backup cannot be read", "err", err)
+		k.log.Warn("cannot read the backup status", "err", err)
 	}
 	return k, nil
 }
@@ -137,7 +153,7 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 		k.log.Info("backup made", "file", name.String(), "bytes", size)
 		k.lookAfter(ctx, name)
 	}
-	k.tell("note of the last backup", s.write(k.cfg.Dir, k.cfg.Where))
+	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	return k.next()
 }
 
@@ -188,7 +204,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	if err := os.Remove(part.Name()); err != nil { // so that none is left, whatever ends this process
 		return name, 0, err
 	}
-	m, err := backup.Write(ctx, part, source, append([]age.Recipient{trial.recipient}, k.cfg.Keys...)...)
+	m, err := backup.Write(ctx, part, source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
 	if err != nil {
 		return name, 0, err
 	}
@@ -202,7 +218,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 		return name, 0, err
 	}
 	if source.Full == nil {
-		known.Full, known.Bytes = m.Remember(name.String()), size
+		known.Full, known.Bytes, known.Installation = m.Remember(name.String()), size, k.installation
 		return name, size, k.remember(known)
 	}
 	return name, size, nil
@@ -211,7 +227,7 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 // room says whether so much more can be written beside the data.
 func (k *Keeper) room(more int64) error {
 	if free, ok := atomicfile.Free(k.cfg.Dir); ok && free < more+spared {
-		return fmt.Errorf("%s has room for %d MiB, and needs it for %d: make some", k.cfg.Dir, free>>20, (more+spared)>>20)
+		return fmt.Errorf("%s has %d MiB free but the backup needs %d MiB: free some disk space", k.cfg.Dir, free>>20, (more+spared)>>20)
 	}
 	return nil
 }
@@ -244,7 +260,7 @@ func (k *Keeper) proved(name backup.Name, err error) {
 	s.Tested, s.Doubt = name.Made, ""
 	if err == nil {
 		s.Trials, s.Proved = s.Trials+1, name.Made
-		k.log.Info("backup proved: fetched, loaded and compared", "file", name.String())
+		k.log.Info("backup verified by a test restore", "file", name.String())
 		return
 	}
 	s.Doubt = err.Error()
@@ -252,7 +268,7 @@ func (k *Keeper) proved(name backup.Name, err error) {
 	if first {
 		known := k.known
 		known.Made = time.Time{}
-		k.tell("note of the last full backup", k.remember(known))
+		k.tell("saving the state of the last full backup", k.remember(known))
 	}
 }
 
@@ -289,36 +305,11 @@ func (k *Keeper) prove(ctx context.Context, name backup.Name) (err error) {
 	return o.Verify(ctx, k.cfg.Source.Store.Domains)
 }
 
-// prune removes what is older than it has to be, and no full backup that another one needs.
-func (k *Keeper) prune(ctx context.Context, now time.Time) error {
-	files, err := k.cfg.Place.List(ctx)
-	if err != nil {
-		return err
-	}
-	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true}
-	var old []backup.Name
-	for _, f := range files {
-		switch n, ok := backup.ParseName(f); {
-		case !ok || n.Of != k.cfg.Of || n.String() != f: // none of ours
-		case n.Made.Before(now.Add(-k.cfg.Keep)):
-			old = append(old, n)
-		default:
-			needed[n.Full()] = true
-		}
-	}
-	for _, n := range old {
-		if !needed[n] {
-			err = errors.Join(err, k.cfg.Place.Remove(ctx, n.String()))
-		}
-	}
-	return err
-}
-
 // tell logs what begins to fail, and what no longer does.
 func (k *Keeper) tell(what string, err error) {
 	switch was := k.failed[what]; {
 	case err != nil && !was:
-		k.log.Error(what+" failed, it is tried again", "err", err)
+		k.log.Error(what+" failed; retrying", "err", err)
 	case err == nil && was:
 		k.log.Info(what + " works again")
 	}
@@ -353,7 +344,7 @@ func newMemory(now time.Time, beside []age.Recipient) (memory, error) {
 func (m memory) key() (trialKey, error) {
 	all, err := age.ParseIdentities(strings.NewReader(m.Trial))
 	if err != nil {
-		return trialKey{}, fmt.Errorf("key for trials: %w", err)
+		return trialKey{}, fmt.Errorf("test restore key: %w", err)
 	}
 	switch i := all[0].(type) {
 	case *age.X25519Identity:
@@ -361,7 +352,7 @@ func (m memory) key() (trialKey, error) {
 	case *age.HybridIdentity:
 		return trialKey{i, i.Recipient()}, nil
 	}
-	return trialKey{}, fmt.Errorf("key for trials: %T", all[0])
+	return trialKey{}, fmt.Errorf("test restore key: %T", all[0])
 }
 
 func stateFile(dir, where, what string) string {

@@ -54,7 +54,7 @@ func newSite(t *testing.T, to regular.Place) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.live.Close() })
-	s.write(2000)
+	s.write(20)
 	s.cfg = regular.Config{
 		Of: "core", Source: backup.Source{Dir: dir, Files: []string{"seed"}, Store: where}, Place: to, Where: "elsewhere", Keys: []age.Recipient{owner.Recipient()},
 		Dir: filepath.Join(dir, "backup"), Every: time.Hour, Full: 24 * time.Hour, Keep: 21 * 24 * time.Hour, Log: slog.New(slog.NewTextHandler(&s.log, nil)),
@@ -173,6 +173,7 @@ func TestHourlyAndDaily(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := newSite(t, bucket)
+	s.write(2000) // enough for several chunks
 	begin := s.now
 	full := s.pass(0).Bytes
 	for hour := 1; hour <= 49; hour++ {
