@@ -25,7 +25,7 @@ type Addresses interface {
 // NoAddresses knows rooms by their ids alone.
 type NoAddresses struct{}
 
-var errNoAddresses = refuse(wire.Forbidden, "this server knows meetings by their links alone", "")
+var errNoAddresses = refuse(wire.Forbidden, "this server does not support meeting codes or personal rooms", "")
 
 // Code refuses.
 func (NoAddresses) Code(context.Context, string, time.Time) (string, time.Time, error) {
@@ -51,7 +51,7 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 	}
 	t := time.UnixMilli(until)
 	if t.After(time.Now().Add(Farthest)) {
-		return t, refuse(wire.BadRequest, "field until is too far away", "a meeting can be 400 days away at most")
+		return t, refuse(wire.BadRequest, "field until is too far in the future", "schedule a meeting at most 400 days ahead")
 	}
 	return t, nil
 }
@@ -60,7 +60,7 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest) (wire.CodeReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
-		return wire.CodeReply{}, s.public(err, "find the room")
+		return wire.CodeReply{}, s.public(err, "look up the room")
 	}
 	until, refusal := scheduled(q.Until)
 	if refusal != nil {
@@ -71,7 +71,7 @@ func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest)
 	}
 	code, expires, err := s.cfg.Addresses.Code(ctx, proper, until)
 	if err != nil {
-		return wire.CodeReply{}, s.public(err, "make a code")
+		return wire.CodeReply{}, s.public(err, "create a meeting code")
 	}
 	return wire.CodeReply{Code: code, ExpiresAt: expires.UnixMilli()}, nil
 }
@@ -80,14 +80,14 @@ func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest)
 func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindReply, error) {
 	code, ok := id.ParseCode(q.Code)
 	if !ok {
-		return wire.FindReply{}, refuse(wire.BadRequest, "field code: that is no code", "it has ten digits; look for one that is wrong")
+		return wire.FindReply{}, refuse(wire.BadRequest, "field code: invalid meeting code", "a code has ten digits; check for a typo")
 	}
 	room, err := s.cfg.Addresses.Find(ctx, code)
 	if err == nil {
 		room, err = s.cfg.Directory.Lookup(ctx, room)
 	}
 	if err != nil {
-		return wire.FindReply{}, s.public(err, "find the room")
+		return wire.FindReply{}, s.public(err, "look up the room")
 	}
 	return wire.FindReply{Room: room}, nil
 }
@@ -108,7 +108,7 @@ func (NoAccounts) Account(context.Context) string { return "" }
 func (s *Service) personal(ctx context.Context) (string, error) {
 	account := s.cfg.Accounts.Account(ctx)
 	if account == "" {
-		return "", refuse(wire.Unauthorized, "a personal room belongs to an account", "sign in")
+		return "", refuse(wire.Unauthorized, "a personal room requires an account", "sign in")
 	}
 	room, err := s.cfg.Addresses.Personal(ctx, account)
 	if err != nil {
@@ -179,14 +179,14 @@ func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string,
 		return err
 	})
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("signaling: codes: %w", err)
+		return "", time.Time{}, fmt.Errorf("signaling: access meeting codes: %w", err)
 	}
 	return code, time.UnixMicro(expires), nil
 }
 
 // Find implements Addresses.
 func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
-	none := refuse(wire.NotFound, "no meeting has that code", "ask for the code again, or for the link")
+	none := refuse(wire.NotFound, "no meeting has that code", "check the code, or ask for the meeting link")
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -203,7 +203,7 @@ func (r *Rooms) Find(ctx context.Context, code string) (string, error) {
 		return "", none
 	}
 	if err != nil {
-		return "", fmt.Errorf("signaling: codes: %w", err)
+		return "", fmt.Errorf("signaling: access meeting codes: %w", err)
 	}
 	return room, nil
 }
@@ -217,12 +217,12 @@ func (r *Rooms) Personal(_ context.Context, account string) (string, error) {
 func (s *Service) Invite(ctx context.Context, room, code string) (string, string, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
-		return "", "", s.public(err, "find the room")
+		return "", "", s.public(err, "look up the room")
 	}
 	if code != "" {
 		var ok bool
 		if code, ok = id.ParseCode(code); !ok {
-			return "", "", refuse(wire.BadRequest, "parameter code: that is no code", "")
+			return "", "", refuse(wire.BadRequest, "parameter code: invalid meeting code", "")
 		}
 	}
 	return proper, code, nil

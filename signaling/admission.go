@@ -123,7 +123,7 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, toke
 func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 	switch {
 	case a.room.closed:
-		return refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+		return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	case p.admitted:
 		return nil
 	case a.policy.Locked:

@@ -114,7 +114,7 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 	defer r.mu.Unlock()
 	switch {
 	case r.closed:
-		return false, refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+		return false, refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	case b.state.Blocked():
 		return false, refuse(wire.RoomClosed, "a host has ended the broadcast", "")
 	case b.audience != nil && len(b.audience.viewers) >= r.svc.cfg.Viewers:

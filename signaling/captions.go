@@ -26,13 +26,13 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 	case sess.ended:
 		return nil, sessionGone()
 	case sess.principal.Role != wire.RoleCaptioner:
-		return nil, refuse(wire.Forbidden, "only a captioner may do that", "a host can make you one")
+		return nil, refuse(wire.Forbidden, "only a captioner may send captions", "ask a host for the captioner role")
 	case q.Speaker != "" && (speaker == nil || speaker.breakoutID != sess.breakoutID):
-		return nil, refuse(wire.NotFound, "there is no such participant", "leave the speaker out")
+		return nil, refuse(wire.NotFound, "participant not found", "omit the speaker field")
 	}
 	if !slices.Contains(sess.languages, language) {
 		if len(sess.languages) >= mostLanguages {
-			return nil, refuse(wire.TooMany, "captions in too many languages", "")
+			return nil, refuse(wire.TooMany, "too many caption languages", "")
 		}
 		sess.languages = append(sess.languages, language)
 		sess.report(&wire.Updated{Participant: sess.describe()})

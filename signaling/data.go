@@ -24,7 +24,7 @@ func (s *Service) mayHaveData(ctx context.Context, p Principal) (bool, error) {
 // openData gives the client data channels after it has joined.
 func (m *mediaSession) openData(ctx context.Context) (wire.Reply, *wire.Error) {
 	if !m.dataAllowed {
-		return nil, refuse(wire.Forbidden, "there are no data channels for this participant", "limits.dataBytes of join.ok says so")
+		return nil, refuse(wire.Forbidden, "data channels are not available to this participant", "check limits.dataBytes in join.ok")
 	}
 	endpoint, unlock, refusal := m.lockEndpoint(ctx) // they may be muted, from the moment on at which they are there
 	if refusal != nil {

@@ -38,7 +38,7 @@ func (t *Tokens) verify(text string, a token.Audience, hint string) (token.Claim
 	case errors.Is(err, token.ErrExpired):
 		return c, refuse(wire.TokenExpired, "the token has expired", hint)
 	case err != nil:
-		return c, refuse(wire.Unauthorized, "the token is not valid here", hint)
+		return c, refuse(wire.Unauthorized, "the token is not valid on this server", hint)
 	}
 	return c, nil
 }
@@ -54,7 +54,7 @@ func (t *Tokens) Seat(_ context.Context, text string) (Principal, error) {
 
 // Host implements Authenticator.
 func (t *Tokens) Host(_ context.Context, text, room string) error {
-	const hint = "use the host token that came with the meeting, or none"
+	const hint = "use the host token returned when the meeting was created, or omit it"
 	c, err := t.verify(text, token.Host, hint)
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (t *Tokens) Opener(_ context.Context, text string) error {
 	if t.Owner.Matches(text) {
 		return nil
 	}
-	_, err := t.verify(text, token.Open, "use the owner token that the server printed at its start, or ask its administrator for one")
+	_, err := t.verify(text, token.Open, "use the owner token that the server printed at startup, or ask the administrator for a token")
 	return err
 }
 
@@ -103,7 +103,7 @@ func (t *Tokens) IssueOpener(life time.Duration) (string, time.Time, error) {
 func (t *Tokens) Pass(_ context.Context, text, room string) (Pass, error) {
 	c, err := t.verify(text, token.Pass, "")
 	if err == nil && c.Room != room {
-		err = refuse(wire.Forbidden, "the pass is for another room", "")
+		err = refuse(wire.Forbidden, "the rejoin token is for another room", "")
 	}
 	if err != nil {
 		return Pass{}, err
@@ -172,8 +172,8 @@ func (OpenHouse) Open(_ context.Context, c Caller, authorised bool) error {
 	if c.Loopback || authorised {
 		return nil
 	}
-	return refuse(wire.Unauthorized, "only the owner may open meetings from another machine",
-		"show the owner token that the server printed at its start, or open the page on the server itself")
+	return refuse(wire.Unauthorized, "a token is required to create a meeting",
+		"use the owner token that the server printed at startup, or ask the administrator for a token")
 }
 
 // Join implements Policy.
@@ -184,7 +184,7 @@ func (OpenHouse) Moderate(_ context.Context, p Principal) error {
 	if p.Role == wire.RoleHost {
 		return nil
 	}
-	return refuse(wire.Forbidden, "only a host may do that", "join with the host token of the meeting")
+	return refuse(wire.Forbidden, "only a host may do that", "join with the meeting's host token")
 }
 
 // Record implements Policy.

@@ -67,7 +67,7 @@ func (s *Service) Connect(remote string) (*Link, error) {
 	defer s.mu.Unlock()
 	switch {
 	case s.stopping:
-		return nil, &wire.Error{Code: wire.TooMany, Message: "the server stops", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
+		return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
 	case len(s.links) >= s.cfg.Links || s.waiting >= s.cfg.WaitingLinks || s.waitingFrom.Greedy(l.from, s.cfg.WaitingLinks-s.waiting):
 		return nil, &wire.Error{Code: wire.TooMany, Message: "the server has too many connections", Hint: "try again later", RetryAfterMs: 5000}
 	}
@@ -83,7 +83,7 @@ func (l *Link) late() {
 	joined := l.joined
 	l.mu.Unlock()
 	if !joined {
-		l.shut(wire.CloseViolation, "no join in time")
+		l.shut(wire.CloseViolation, "join timed out")
 	}
 }
 
@@ -126,7 +126,7 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 }
 
 func outside() *wire.Error {
-	return refuse(wire.BadRequest, "the first request must be join or resume, or knock where there is a lobby", "")
+	return refuse(wire.BadRequest, "the first request must be join, resume or knock", "")
 }
 
 // Carry has c called from now on whenever there is something to send. The goroutine that calls it is the Link's and lives as long
@@ -248,7 +248,7 @@ func (l *Link) queue(frames ...[]byte) {
 	}
 	if len(l.out) > l.most || l.bytes > l.mostSize {
 		l.out, l.bytes = nil, 0
-		l.closing = &Closing{wire.CloseSlow, "read too slowly"}
+		l.closing = &Closing{wire.CloseSlow, "client reads too slowly"}
 		l.svc.counters.slow.Add(1)
 		l.signal()
 	}
@@ -300,7 +300,7 @@ func (l *Link) strike() {
 func (s *Service) encode(id int64, r wire.Reply) ([]byte, bool) {
 	frame, err := wire.EncodeReply(id, r)
 	if err != nil {
-		s.log.Error("signaling: encode a reply", slog.Any("error", err))
+		s.log.Error("signaling: encoding a reply failed", slog.Any("error", err))
 	}
 	return frame, err == nil
 }

@@ -36,7 +36,7 @@ var codecs = map[sfu.Kind][]string{sfu.Audio: {"opus"}, sfu.Video: {"vp8", "vp9"
 // publications checks what a client wants to publish beside the tracks that it has.
 func publications(list []wire.Publication, have []*wire.Track) ([]sfu.Publish, *wire.Error) {
 	if len(list)+len(have) > wire.MaxPublications {
-		return nil, refuse(wire.TooMany, fmt.Sprintf("%d tracks, %d are allowed", len(list)+len(have), wire.MaxPublications), "unpublish some first")
+		return nil, refuse(wire.TooMany, fmt.Sprintf("%d tracks exceed the limit of %d", len(list)+len(have), wire.MaxPublications), "unpublish some first")
 	}
 	used := map[wire.Source]bool{}
 	for _, t := range have {
@@ -46,7 +46,7 @@ func publications(list []wire.Publication, have []*wire.Track) ([]sfu.Publish, *
 	for _, p := range list {
 		source := sfu.Source(p.Source)
 		if used[p.Source] {
-			return nil, refuse(wire.Conflict, "a second track of source "+string(p.Source), "unpublish the first one before")
+			return nil, refuse(wire.Conflict, "a track is already published for source "+string(p.Source), "unpublish the existing track first")
 		}
 		used[p.Source] = true
 		codec := strings.ToLower(p.Codec)
@@ -55,7 +55,7 @@ func publications(list []wire.Publication, have []*wire.Track) ([]sfu.Publish, *
 				"use one of "+strings.Join(codecs[source.Kind()], ", "))
 		}
 		if p.Simulcast && source.Kind() != sfu.Video {
-			return nil, refuse(wire.BadRequest, "simulcast is for pictures, not for "+string(p.Source), "")
+			return nil, refuse(wire.BadRequest, "simulcast requires a video source, not "+string(p.Source), "")
 		}
 		publish = append(publish, sfu.Publish{Source: source, Codec: codec, Simulcast: p.Simulcast, Muted: p.Muted, Encrypted: p.Encrypted})
 	}
@@ -104,7 +104,7 @@ func (m *mediaSession) publish(ctx context.Context, r *wire.Publish) (wire.Reply
 		if err != nil { // all or nothing
 			for _, t := range tracks {
 				if err := endpoint.Unpublish(ctx, sfu.TrackID(t.ID)); err != nil {
-					_ = m.room.svc.public(err, "take back a publication")
+					_ = m.room.svc.public(err, "roll back a publication")
 				}
 			}
 			return nil, m.room.svc.public(err, "publish")
@@ -171,9 +171,9 @@ func (m *mediaSession) checkOwner(id string) *wire.Error {
 	case m.session:
 		return nil
 	case nil:
-		return refuse(wire.NotFound, "there is no such track", "")
+		return refuse(wire.NotFound, "track not found", "")
 	default:
-		return refuse(wire.Forbidden, "the track is somebody else's", "hosts use moderate")
+		return refuse(wire.Forbidden, "the track belongs to another participant", "as a host, use moderate")
 	}
 }
 
@@ -190,7 +190,7 @@ func (m *mediaSession) subscribe(ctx context.Context, r *wire.Subscribe) (wire.R
 		case owner == nil, owner.breakoutID != m.session.breakoutID:
 			ok.Missing = append(ok.Missing, id)
 		case owner == m.session:
-			refusal = refuse(wire.BadRequest, "one cannot subscribe to an own track", "")
+			refusal = refuse(wire.BadRequest, "you cannot subscribe to your own track", "")
 		default:
 			ids = append(ids, sfu.TrackID(id))
 		}
@@ -248,19 +248,19 @@ func (m *mediaSession) view(ctx context.Context, r *wire.View) (wire.Reply, *wir
 	views := make([]sfu.View, 0, len(r.Views))
 	for i, v := range r.Views {
 		if v.Width < 0 || v.Height < 0 || v.Width > wire.MaxPixels || v.Height > wire.MaxPixels {
-			return nil, refuse(wire.BadRequest, fmt.Sprintf("field views[%d]: %d x %d is no size of a picture on a screen", i, v.Width, v.Height), "")
+			return nil, refuse(wire.BadRequest, fmt.Sprintf("field views[%d]: %d x %d is not a valid video size", i, v.Width, v.Height), "")
 		}
 		views = append(views, sfu.View{Track: sfu.TrackID(v.Track), Width: v.Width, Height: v.Height, Pinned: v.Pinned})
 	}
 	if r.Videos < 0 {
-		return nil, refuse(wire.BadRequest, fmt.Sprintf("field videos: %d is no number of pictures", r.Videos), "")
+		return nil, refuse(wire.BadRequest, fmt.Sprintf("field videos: %d is negative", r.Videos), "")
 	}
 	if err := endpoint.SetViews(ctx, views); err != nil {
-		return nil, m.room.svc.public(err, "take the views")
+		return nil, m.room.svc.public(err, "apply the views")
 	}
 	if r.Videos > 0 {
 		if err := endpoint.SetVideos(ctx, r.Videos); err != nil {
-			return nil, m.room.svc.public(err, "bound the pictures")
+			return nil, m.room.svc.public(err, "limit the number of videos")
 		}
 	}
 	return &wire.ViewOK{}, nil
@@ -274,14 +274,14 @@ func (m *mediaSession) answer(ctx context.Context, r *wire.Answer) (wire.Reply, 
 	case ended:
 		return nil, sessionGone()
 	case offer == nil || r.Number != offer.Number || answered:
-		return nil, refuse(wire.StaleOffer, fmt.Sprintf("offer %d is not outstanding", r.Number), "answer the newest offer")
+		return nil, refuse(wire.StaleOffer, fmt.Sprintf("offer %d is not outstanding", r.Number), "answer the latest offer")
 	}
 	a, err := sdp.ParseAnswer(r.SDP)
 	if err != nil {
-		return nil, refuse(wire.BadRequest, "field sdp: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the answer as the browser made it")
+		return nil, refuse(wire.BadRequest, "field sdp: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the browser's answer unmodified")
 	}
 	if err := endpoint.Answer(ctx, r.Number, a); err != nil {
-		return nil, m.room.svc.public(err, "take the answer")
+		return nil, m.room.svc.public(err, "apply the answer")
 	}
 	m.room.mu.Lock()
 	defer m.room.mu.Unlock()
@@ -342,7 +342,7 @@ func (m *mediaSession) lockEndpoint(ctx context.Context) (endpoint Endpoint, unl
 	unlock = func() { <-m.changing }
 	if endpoint, refusal = m.activeEndpoint(); refusal != nil {
 		unlock()
-		return nil, nil, refuse(wire.NotFound, "the participant is gone", "")
+		return nil, nil, refuse(wire.NotFound, "the participant has left", "")
 	}
 	return endpoint, unlock, nil
 }

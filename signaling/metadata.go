@@ -17,7 +17,7 @@ const maxMetadata = 768
 func properMetadata(s string) *wire.Error {
 	text, err := json.Marshal(s)
 	if err != nil || len(text) > maxMetadata {
-		return refuse(wire.TooLarge, "the metadata takes more than "+strconv.Itoa(maxMetadata)+" bytes", "send an id, and keep the rest elsewhere")
+		return refuse(wire.TooLarge, "the metadata exceeds "+strconv.Itoa(maxMetadata)+" bytes", "send an id and store the data elsewhere")
 	}
 	return nil
 }

@@ -109,14 +109,14 @@ var nodeErrors = []struct {
 	hint string
 }{
 	{sfu.ErrNotFound, wire.NotFound, ""},
-	{sfu.ErrConflict, wire.Conflict, "unpublish the first one before"},
-	{sfu.ErrStaleOffer, wire.StaleOffer, "answer the newest offer"},
-	{sfu.ErrBadAnswer, wire.BadRequest, "answer the offer as it was sent"},
-	{sfu.ErrBadOffer, wire.BadRequest, "offer audio and video by the codecs that the server speaks"},
-	{sfu.ErrTooMany, wire.TooMany, "the server, the conference or the session has no room for more"},
+	{sfu.ErrConflict, wire.Conflict, "unpublish the existing track first"},
+	{sfu.ErrStaleOffer, wire.StaleOffer, "answer the latest offer"},
+	{sfu.ErrBadAnswer, wire.BadRequest, "answer the offer without modifying it"},
+	{sfu.ErrBadOffer, wire.BadRequest, "offer audio and video with codecs that the server supports"},
+	{sfu.ErrTooMany, wire.TooMany, "a limit of the server, the meeting or the session was reached"},
 	{sfu.ErrUnsupportedCodec, wire.UnsupportedCodec, ""},
-	{sfu.ErrNoRecorder, wire.Forbidden, "the operator of the server has not allowed recordings"},
-	{sfu.ErrRecording, wire.Conflict, "the event recording says since when"},
+	{sfu.ErrNoRecorder, wire.Forbidden, "ask the operator to enable recording"},
+	{sfu.ErrRecording, wire.Conflict, "the recording event has the start time"},
 	{sfu.ErrNotRecording, wire.Conflict, ""},
 	{sfu.ErrClosed, wire.SessionGone, "join again"},
 }

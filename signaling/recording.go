@@ -10,7 +10,7 @@ import (
 
 func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
 	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
-		return nil, sess.svc.public(err, "decide who may record")
+		return nil, sess.svc.public(err, "check the permission to record")
 	}
 	if err := sess.svc.record(ctx, sess.room.id, string(sess.participant)); err != nil {
 		return nil, sess.svc.public(err, "record the meeting")
@@ -20,17 +20,17 @@ func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
 
 func (sess *Session) stopRecording(ctx context.Context) (wire.Reply, *wire.Error) {
 	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
-		return nil, sess.svc.public(err, "decide who may record")
+		return nil, sess.svc.public(err, "check the permission to record")
 	}
 	if err := sess.svc.stopRecording(ctx, sess.room.id, string(sess.participant)); err != nil {
-		return nil, sess.svc.public(err, "end the recording")
+		return nil, sess.svc.public(err, "stop the recording")
 	}
 	return &wire.RecordStopOK{}, nil
 }
 
 func (s *Service) record(ctx context.Context, room, by string) error {
 	if s.cfg.Recorder == nil {
-		return refuse(wire.Forbidden, "this server does not record meetings", "its operator can allow it")
+		return refuse(wire.Forbidden, "recording is disabled on this server", "ask the operator to enable it")
 	}
 	if err := s.cfg.Recorder.StartRecording(ctx, room, by); err != nil {
 		return err
@@ -53,7 +53,7 @@ func (s *Service) stopRecording(ctx context.Context, room, by string) error {
 // StartRecording records a live room in the name of the administrator. Everybody in it is told.
 func (s *Service) StartRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
-		return refuse(wire.NotFound, "there is no such live room", "")
+		return refuse(wire.NotFound, "the room has no active meeting", "")
 	}
 	return s.record(ctx, room, "")
 }
@@ -61,7 +61,7 @@ func (s *Service) StartRecording(ctx context.Context, room string) error {
 // StopRecording ends the recording of a live room in the name of the administrator.
 func (s *Service) StopRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
-		return refuse(wire.NotFound, "there is no such live room", "")
+		return refuse(wire.NotFound, "the room has no active meeting", "")
 	}
 	return s.stopRecording(ctx, room, "")
 }

@@ -12,7 +12,7 @@ import (
 func (sess *Session) handle(l *Link, f wire.Frame) {
 	if !sess.limiter.Allow() {
 		l.reply(f.ID, &wire.Failure{Error: wire.Error{
-			Code: wire.RateLimited, Message: "too many requests", Hint: "send fewer, and this one again later",
+			Code: wire.RateLimited, Message: "too many requests", Hint: "reduce the request rate and retry",
 			RetryAfterMs: max(1, 1000/sess.svc.cfg.RequestsPerSecond),
 		}})
 		l.strike()
@@ -63,7 +63,7 @@ func (sess *Session) executed(l *Link, id int64) ([]byte, *wire.Error) {
 	}
 	frame, spent := sess.replies.find(id)
 	if spent {
-		return nil, refuse(wire.Conflict, fmt.Sprintf("id %d was used long ago", id), "number requests upwards")
+		return nil, refuse(wire.Conflict, fmt.Sprintf("request id %d was already used", id), "use increasing request ids")
 	}
 	return frame, nil
 }
@@ -131,7 +131,7 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 	case *wire.Leave:
 		return &wire.LeaveOK{}, nil
 	}
-	return nil, refuse(wire.Conflict, "this connection has joined already", "open another one for another session")
+	return nil, refuse(wire.Conflict, "this connection has already joined", "open a new connection for each session")
 }
 
 func (sess *Session) ping(r *wire.Ping) (wire.Reply, *wire.Error) {

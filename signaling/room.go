@@ -150,7 +150,7 @@ func (r *room) stir() {
 func (r *room) encode(e wire.Event) (wire.Body, bool) {
 	body, err := wire.EncodeEvent(e)
 	if err != nil { // our own types always encode; were one not to, one lost event must not take the room down
-		r.log.Error("signaling: encode an event", slog.Any("error", err))
+		r.log.Error("signaling: encoding an event failed", slog.Any("error", err))
 	}
 	return body, err == nil
 }

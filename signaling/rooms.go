@@ -53,14 +53,14 @@ func (r *Rooms) Create(context.Context) (string, error) { return r.ids.New(), ni
 func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 	proper, ok := r.ids.Parse(room)
 	if !ok {
-		return "", refuse(wire.NotFound, "there is no such room on this server", "check the link, or open a new meeting")
+		return "", refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
 	}
 	closed, err := r.isClosed(ctx, proper)
 	if err != nil {
 		return "", err
 	}
 	if closed {
-		return "", refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+		return "", refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	}
 	return proper, nil
 }
@@ -76,7 +76,7 @@ func (r *Rooms) isClosed(ctx context.Context, room string) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("signaling: closed rooms: %w", err)
+		return false, fmt.Errorf("signaling: access closed rooms: %w", err)
 	}
 	return true, nil
 }
@@ -85,7 +85,7 @@ func (r *Rooms) isClosed(ctx context.Context, room string) (bool, error) {
 func (r *Rooms) Close(ctx context.Context, room string) error {
 	proper, ok := r.ids.Parse(room)
 	if !ok {
-		return refuse(wire.NotFound, "there is no such room on this server", "")
+		return refuse(wire.NotFound, "room not found on this server", "")
 	}
 	if r.db == nil {
 		r.mu.Lock()
@@ -97,7 +97,7 @@ func (r *Rooms) Close(ctx context.Context, room string) error {
 		_, err := tx.Exec(closeRoom, proper, store.Micros(time.Now()))
 		return err
 	}); err != nil {
-		return fmt.Errorf("signaling: closed rooms: %w", err)
+		return fmt.Errorf("signaling: access closed rooms: %w", err)
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (r *Rooms) Door(ctx context.Context, room string) (Door, error) {
 		return Door{}, nil
 	}
 	if err != nil {
-		return Door{}, fmt.Errorf("signaling: doors: %w", err)
+		return Door{}, fmt.Errorf("signaling: access the admission policy: %w", err)
 	}
 	return Door{wire.Door{Lobby: lobby != 0, Locked: locked != 0}, strings.Fields(barred)}, nil
 }
@@ -134,7 +134,7 @@ func (r *Rooms) SetDoor(ctx context.Context, room string, d Door) error {
 		_, err := tx.Exec(setDoor, room, number[d.Lobby], number[d.Locked], strings.Join(d.Barred, " "))
 		return err
 	}); err != nil {
-		return fmt.Errorf("signaling: doors: %w", err)
+		return fmt.Errorf("signaling: access the admission policy: %w", err)
 	}
 	return nil
 }

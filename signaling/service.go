@@ -99,7 +99,7 @@ func (s *Service) Stop(reason string, retryAfter time.Duration) {
 		sess.emit(&wire.Closing{Reason: reason, RetryAfterMs: s.retryAfterMs})
 	}
 	for _, l := range links {
-		l.shut(wire.CloseGoingAway, "the server stops")
+		l.shut(wire.CloseGoingAway, "the server is shutting down")
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *Service) Stop(reason string, retryAfter time.Duration) {
 // Witness, and the second time waits for that.
 func (s *Service) Close() error {
 	s.closeOnce.Do(func() {
-		s.Stop("the server stops", 0)
+		s.Stop("the server is shutting down", 0)
 		<-s.idle
 		s.mu.Lock()
 		sessions := make([]*Session, 0, len(s.sessions))
@@ -161,7 +161,7 @@ func (s *Service) enter(id string) (*room, *wire.Error) {
 	s.mu.Lock()
 	if s.stopping {
 		defer s.mu.Unlock()
-		return nil, &wire.Error{Code: wire.TooMany, Message: "the server stops", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
+		return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
 	}
 	r := s.rooms[id]
 	fresh := r == nil
@@ -268,11 +268,11 @@ func (s *Service) Room(id string) (RoomInfo, bool) {
 func (s *Service) Remove(room, participant string) error {
 	r := s.room(room)
 	if r == nil {
-		return refuse(wire.NotFound, "there is no such live room", "")
+		return refuse(wire.NotFound, "the room has no active meeting", "")
 	}
 	sess := r.member(participant)
 	if sess == nil {
-		return refuse(wire.NotFound, "there is no such participant", "")
+		return refuse(wire.NotFound, "participant not found", "")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
@@ -311,12 +311,12 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	authorised := false
 	if c.Bearer != "" {
 		if err := s.cfg.Auth.Opener(ctx, c.Bearer); err != nil {
-			return wire.Meeting{}, s.public(err, "check the token")
+			return wire.Meeting{}, s.public(err, "verify the token")
 		}
 		authorised = true
 	}
 	if err := s.cfg.Policy.Open(ctx, c, authorised); err != nil {
-		return wire.Meeting{}, s.public(err, "decide who may open a meeting")
+		return wire.Meeting{}, s.public(err, "check the permission to create a meeting")
 	}
 	until, refusal := scheduled(q.Until)
 	if refusal != nil {
@@ -328,16 +328,16 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	}
 	room, err := find(ctx)
 	if err != nil {
-		return wire.Meeting{}, s.public(err, "make a room")
+		return wire.Meeting{}, s.public(err, "create a room")
 	}
 	if q.Lobby && !q.Personal { // whose door is as it was left
 		if err := s.cfg.Directory.SetDoor(ctx, room, Door{Door: wire.Door{Lobby: true}}); err != nil {
-			return wire.Meeting{}, s.public(err, "make a room")
+			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
 	host, err := s.cfg.Auth.IssueHost(ctx, room, until)
 	if err != nil {
-		return wire.Meeting{}, s.public(err, "make a token")
+		return wire.Meeting{}, s.public(err, "issue a token")
 	}
 	s.opened(ctx, c, room, authorised)
 	return wire.Meeting{Room: room, HostToken: host}, nil
@@ -347,19 +347,19 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenRequest) (wire.TokenReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
-		return wire.TokenReply{}, s.public(err, "find the room")
+		return wire.TokenReply{}, s.public(err, "look up the room")
 	}
 	p := Principal{Room: proper, Role: wire.RoleParticipant}
 	if r.HostToken != "" {
 		if err := s.cfg.Auth.Host(ctx, r.HostToken, proper); err != nil {
-			return wire.TokenReply{}, s.public(err, "check the host token")
+			return wire.TokenReply{}, s.public(err, "verify the host token")
 		}
 		p.Role = wire.RoleHost
 		if r.Role != "" {
 			p.Role = r.Role
 		}
 	} else if r.Role != "" && r.Role != wire.RoleParticipant || r.Metadata != "" {
-		return wire.TokenReply{}, refuse(wire.Unauthorized, "only a host may give a role or metadata", "show the host token of the meeting")
+		return wire.TokenReply{}, refuse(wire.Unauthorized, "only a host may set a role or metadata", "send the meeting's host token")
 	}
 	if refusal := properMetadata(r.Metadata); refusal != nil {
 		return wire.TokenReply{}, refusal
@@ -374,7 +374,7 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	}
 	text, expires, err := s.cfg.Auth.IssueSeat(ctx, p)
 	if err != nil {
-		return wire.TokenReply{}, s.public(err, "make a token")
+		return wire.TokenReply{}, s.public(err, "issue a token")
 	}
 	return wire.TokenReply{Token: text, Role: p.Role, ExpiresAt: expires.UnixMilli()}, nil
 }
@@ -383,14 +383,14 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchRequest) (wire.WatchReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
-		return wire.WatchReply{}, s.public(err, "find the room")
+		return wire.WatchReply{}, s.public(err, "look up the room")
 	}
 	if err := s.cfg.Auth.Host(ctx, r.HostToken, proper); err != nil {
-		return wire.WatchReply{}, s.public(err, "check the host token")
+		return wire.WatchReply{}, s.public(err, "verify the host token")
 	}
 	text, expires, err := s.cfg.Streams.IssueView(ctx, proper)
 	if err != nil {
-		return wire.WatchReply{}, s.public(err, "make a token")
+		return wire.WatchReply{}, s.public(err, "issue a token")
 	}
 	return wire.WatchReply{Token: text, ExpiresAt: expires.UnixMilli()}, nil
 }

@@ -133,13 +133,13 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 		sess.media.closeEndpoint(endpoint)
 		<-sess.gone
 		s.unregister(sess)
-		return refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+		return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	}
 	l.session = sess
 	s.joined(l)
 	room.breakouts.restoreAssignment(ctx, sess)
 	s.counters.joins.Add(1)
-	s.log.Info("signaling: joined", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
+	s.log.Info("signaling: participant joined", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("role", string(p.Role)), slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", l.remote))
 	return nil
 }
@@ -149,10 +149,10 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 func (s *Service) authenticate(ctx context.Context, token, pass string) (Principal, *room, *wire.Error) {
 	p, err := s.cfg.Auth.Seat(ctx, token)
 	if err != nil {
-		return p, nil, s.public(err, "check the token")
+		return p, nil, s.public(err, "verify the token")
 	}
 	if p.Room, err = s.cfg.Directory.Lookup(ctx, p.Room); err != nil {
-		return p, nil, s.public(err, "find the room")
+		return p, nil, s.public(err, "look up the room")
 	}
 	r, refusal := s.open(ctx, p.Room)
 	if refusal != nil {
@@ -161,7 +161,7 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 	r.admission.applyRejoinToken(ctx, &p, pass)
 	if err = s.cfg.Policy.Join(ctx, p); err != nil {
 		s.exit(r)
-		return p, nil, s.public(err, "decide who may join")
+		return p, nil, s.public(err, "check the permission to join")
 	}
 	return p, r, nil
 }
@@ -177,20 +177,20 @@ type terms struct {
 func (s *Service) terms(ctx context.Context, p Principal) (t terms, refusal *wire.Error) {
 	var err error
 	if t.data, err = s.mayHaveData(ctx, p); err != nil {
-		return t, s.public(err, "decide who may have data channels")
+		return t, s.public(err, "check the permission to use data channels")
 	}
 	if t.ice, err = s.cfg.ICE.For(ctx, p); err != nil {
 		return t, s.public(err, "find ICE servers")
 	}
 	if t.pass, err = s.cfg.Passes.IssuePass(ctx, p.pass); err != nil {
-		return t, s.public(err, "make a pass")
+		return t, s.public(err, "issue a rejoin token")
 	}
 	t.secret = id.Secret()
 	return t, nil
 }
 
 func wrongVersion() *wire.Error {
-	return refuse(wire.UnsupportedVersion, "this server speaks protocol version 1", "load the page anew, or update the client")
+	return refuse(wire.UnsupportedVersion, "this server supports only protocol version 1", "reload the page or update the client")
 }
 
 // reserve holds a seat while the media side is asked.
@@ -203,7 +203,7 @@ func (sess *Session) reserve() *wire.Error {
 	}
 	if len(r.members) >= sess.svc.cfg.Participants {
 		return &wire.Error{
-			Code: wire.RoomFull, Message: "the room is full", Hint: "try again when somebody has left", RetryAfterMs: 10000,
+			Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000,
 		}
 	}
 	r.members[sess.participant] = sess
@@ -278,13 +278,13 @@ func (s *Service) resume(l *Link, reqID int64, r *wire.Resume) *wire.Error {
 	l.session = sess
 	s.joined(l)
 	s.counters.resumes.Add(1)
-	s.log.Info("signaling: resumed", slog.String("room", sess.room.id), slog.String("participant", string(sess.participant)),
+	s.log.Info("signaling: session resumed", slog.String("room", sess.room.id), slog.String("participant", string(sess.participant)),
 		slog.Int("missed", missed), slog.Bool("takeover", old != nil), slog.String("remote", l.remote))
 	return nil
 }
 
 func sessionGone() *wire.Error {
-	return refuse(wire.SessionGone, "there is no such session, or it cannot be resumed any more", "join again")
+	return refuse(wire.SessionGone, "the session does not exist or can no longer be resumed", "join again")
 }
 
 func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed int, refusal *wire.Error) {
@@ -369,7 +369,7 @@ func (sess *Session) end(how ending) {
 		r.broadcast.stop(sess.broadcast)
 	}
 	if seated {
-		sess.svc.log.Info("signaling: left", slog.String("room", r.id), slog.String("participant", string(sess.participant)),
+		sess.svc.log.Info("signaling: participant left", slog.String("room", r.id), slog.String("participant", string(sess.participant)),
 			slog.String("reason", string(how.reason)), slog.Duration("after", time.Since(sess.since).Round(time.Second)))
 	}
 	sess.svc.exit(r)

@@ -1,13 +1,16 @@
-// Package signaling is the use-cases of a meeting: open one, join, publish, subscribe, mute, moderate, chat, leave; and the protocol
-// session that carries them over a connection which may break and come back (docs/reference/signaling.md).
+// Package signaling implements meetings (create, join, publish, subscribe, moderate, chat, leave)
+// and the resumable protocol session that carries them (docs/reference/signaling.md).
 //
-// It owns rooms and their rosters, sessions with their event numbers and replayable replies, and the rules of who may do what.
-// It promises that events of a session have no gaps and no repetitions, also across a lost connection; that a request which is sent
-// again under its id is not executed again; that every limit is answered by its code; that nothing outside is called while a
-// room's lock is held; and that Close returns when everything it started is gone.
+// Call New first. A frontend (package ws or whip) passes client requests to the Service. The
+// Service drives package sfu through Media and Endpoint, and receives its events as an
+// sfu.Observer. Rosters and chat are held in memory only.
 //
-// It knows neither sockets nor HTTP: a front door (package ws) hands it frames. It knows no packets: those are of package sfu,
-// which it reaches through Media and Endpoint and hears of as sfu's Observer. Names and chat of a room are in memory only.
+// Guarantees:
+//   - A session's events have no gaps and no duplicates, even across a reconnect.
+//   - A request that is resent with the same id is not executed twice.
+//   - Exceeding a limit returns that limit's error code.
+//   - No interface of Config is called while a room's lock is held.
+//   - Close returns after all goroutines of the Service have stopped.
 package signaling
 
 import (
@@ -235,5 +238,5 @@ func (s *Service) public(err error, doing string) *wire.Error {
 		return e
 	}
 	s.log.Error("signaling: "+doing+" failed", slog.Any("error", err))
-	return refuse(wire.Internal, "the server could not "+doing, "try again; if it stays so, tell the operator of this server")
+	return refuse(wire.Internal, "the server could not "+doing, "try again; if the error persists, contact the server's operator")
 }

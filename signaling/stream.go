@@ -37,17 +37,17 @@ type NoStreams struct{}
 
 // Ingest refuses.
 func (NoStreams) Ingest(context.Context, string, string) (Principal, error) {
-	return Principal{}, refuse(wire.Unauthorized, "the token is not valid here", "")
+	return Principal{}, refuse(wire.Unauthorized, "the token is not valid on this server", "")
 }
 
 // View refuses.
 func (NoStreams) View(context.Context, string, string) (Principal, error) {
-	return Principal{}, refuse(wire.Unauthorized, "the token is not valid here", "")
+	return Principal{}, refuse(wire.Unauthorized, "the token is not valid on this server", "")
 }
 
 // IssueView refuses.
 func (NoStreams) IssueView(context.Context, string) (string, time.Time, error) {
-	return "", time.Time{}, refuse(wire.Forbidden, "nobody may watch without a seat", "")
+	return "", time.Time{}, refuse(wire.Forbidden, "viewers are not supported on this server", "")
 }
 
 // Stream is a publisher with a seat, or a viewer without one, whose client made the offer. Its methods may be called from any
@@ -88,21 +88,21 @@ func (st *Stream) Close() { st.close() }
 func (s *Service) admitStream(ctx context.Context, r *StreamRequest, check func(context.Context, string, string) (Principal, error)) (p Principal, ice []wire.ICEServer, err error) {
 	room, err := s.cfg.Directory.Lookup(ctx, r.Room)
 	if err != nil {
-		return p, nil, s.public(err, "find the room")
+		return p, nil, s.public(err, "look up the room")
 	}
 	p = Principal{Room: room, Role: wire.RoleParticipant}
 	if r.Caller.Bearer != "" {
 		if p, err = check(ctx, r.Caller.Bearer, room); err != nil {
-			return p, nil, s.public(err, "check the token")
+			return p, nil, s.public(err, "verify the token")
 		}
 	} else if s.cfg.Policy.Open(ctx, r.Caller, false) != nil { // who may open meetings here may also stream
-		return p, nil, refuse(wire.Unauthorized, "a token is needed from another machine", "send Authorization: Bearer with one of `sotto ctl whip token`")
+		return p, nil, refuse(wire.Unauthorized, "a token is required", "create one with `sotto ctl whip token` and send it as a bearer token")
 	} else {
 		p.admitted = true
 	}
 	p.pass.Holder = id.New("h_") // what is known of somebody goes by it, and many may show one token
 	if err := s.cfg.Policy.Join(ctx, p); err != nil {
-		return p, nil, s.public(err, "decide who may join")
+		return p, nil, s.public(err, "check the permission to join")
 	}
 	if ice, err = s.cfg.ICE.For(ctx, p); err != nil {
 		return p, nil, s.public(err, "find ICE servers")
@@ -146,17 +146,17 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 	})
 	if err != nil {
 		sess.end(ending{})
-		return nil, nil, s.public(err, "take the offer")
+		return nil, nil, s.public(err, "accept the offer")
 	}
 	s.register(sess)
 	if !sess.sitDirect(endpoint, answer) {
 		sess.media.closeEndpoint(endpoint)
 		<-sess.gone
 		s.unregister(sess)
-		return nil, nil, refuse(wire.RoomClosed, "the room was closed", "open a new meeting")
+		return nil, nil, refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	}
 	s.counters.ingests.Add(1)
-	s.log.Info("signaling: stream began", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
+	s.log.Info("signaling: stream started", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))
 	return &Stream{
 		svc: s, id: string(sess.participant), ice: ice, endpoint: endpoint, done: sess.gone,

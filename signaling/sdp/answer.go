@@ -50,7 +50,7 @@ func ParseAnswer(text string) (sfu.Answer, error) {
 // read takes the lines.
 func (p *parser) read(text string) error {
 	if len(text) > MaxBytes {
-		return &Error{0, fmt.Sprintf("%d bytes, %d are allowed", len(text), MaxBytes)}
+		return &Error{0, fmt.Sprintf("%d bytes exceed the limit of %d", len(text), MaxBytes)}
 	}
 	n := 0
 	for raw := range strings.SplitSeq(text, "\n") {
@@ -118,7 +118,7 @@ func (p *parser) take(line string) error {
 	}
 	kind, value := line[0], line[2:]
 	if strings.ContainsAny(value, "\x00\r") {
-		return p.errorf("a control character")
+		return p.errorf("unexpected control character")
 	}
 	if !p.started {
 		if kind != 'v' || value != "0" {
@@ -170,7 +170,7 @@ func (p *parser) media(value string) error {
 		}
 	case s.Rejected:
 	case !spoken:
-		return p.errorf("a section of kind %.20q, only audio and video are spoken", f[0])
+		return p.errorf("unsupported media type %.20q, want audio or video", f[0])
 	case !protocol:
 		return p.errorf("protocol %.30q, want UDP/TLS/RTP/SAVPF", f[2])
 	}
@@ -231,7 +231,7 @@ func (p *parser) credential(into *string, name, value string, least int) error {
 	for i := range len(value) {
 		c := value[i]
 		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '+' || c == '/') {
-			return p.errorf("%s holds %q", name, c)
+			return p.errorf("%s contains %q", name, c)
 		}
 	}
 	*into = value
@@ -341,7 +341,7 @@ func (p *parser) token(name, value string) error {
 	}
 	for i := range len(value) {
 		if value[i] <= ' ' || value[i] >= 0x7f {
-			return p.errorf("%s holds %q", name, value[i])
+			return p.errorf("%s contains %q", name, value[i])
 		}
 	}
 	return nil
@@ -354,7 +354,7 @@ func (p *parser) rtpmap(s *section, value string) error {
 	}
 	n, err := strconv.ParseUint(pt, 10, 7)
 	if err != nil {
-		return p.errorf("payload type %.20q", pt)
+		return p.errorf("invalid payload type %.20q", pt)
 	}
 	f := strings.Split(encoding, "/")
 	if len(f) < 2 || len(f) > 3 || p.token("encoding", f[0]) != nil {
@@ -362,7 +362,7 @@ func (p *parser) rtpmap(s *section, value string) error {
 	}
 	c := sfu.Codec{PayloadType: uint8(n), Name: f[0]}
 	if c.ClockRate, err = strconv.Atoi(f[1]); err != nil || c.ClockRate <= 0 || c.ClockRate > 1e6 {
-		return p.errorf("clock rate %.20q", f[1])
+		return p.errorf("invalid clock rate %.20q", f[1])
 	}
 	if len(f) == 3 {
 		if c.Channels, err = strconv.Atoi(f[2]); err != nil || c.Channels < 1 || c.Channels > 8 {
@@ -392,7 +392,7 @@ func (p *parser) extmap(s *section, value string) error {
 	}
 	for _, e := range s.Extensions {
 		if e.ID == uint8(n) {
-			return p.errorf("extmap id %d twice", n)
+			return p.errorf("duplicate extmap id %d", n)
 		}
 	}
 	s.Extensions = append(s.Extensions, sfu.Extension{ID: uint8(n), URI: f[1]})
@@ -442,7 +442,7 @@ func (p *parser) ridName(r string) error {
 	for i := range len(r) {
 		c := r[i]
 		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_') {
-			return p.errorf("a rid holds %q", c)
+			return p.errorf("rid contains %q", c)
 		}
 	}
 	return nil
@@ -505,7 +505,7 @@ func (p *parser) ssrcGroup(s *section, value string) error {
 	media, err := strconv.ParseUint(f[1], 10, 32)
 	repair, err2 := strconv.ParseUint(f[2], 10, 32)
 	if errors.Join(err, err2) != nil || media == repair {
-		return p.errorf("FID group %.20q %.20q", f[1], f[2])
+		return p.errorf("invalid FID group %.20q %.20q", f[1], f[2])
 	}
 	if len(s.repaired) == maxSSRCs {
 		return p.errorf("more than %d FID groups", maxSSRCs)

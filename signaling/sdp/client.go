@@ -34,7 +34,7 @@ func ParseOffer(text string) (sfu.ClientOffer, []Foreign, error) {
 		return sfu.ClientOffer{}, nil, err
 	}
 	if used.setup == "passive" {
-		return sfu.ClientOffer{}, nil, &Error{0, "setup:passive: this server does not begin the DTLS handshake; offer actpass or active"}
+		return sfu.ClientOffer{}, nil, &Error{0, "setup:passive: this server does not initiate the DTLS handshake; offer actpass or active"}
 	}
 	var o sfu.ClientOffer
 	var foreign []Foreign
@@ -52,7 +52,7 @@ func ParseOffer(text string) (sfu.ClientOffer, []Foreign, error) {
 		o.Sections = append(o.Sections, cs)
 	}
 	if len(o.Sections) == 0 {
-		return o, nil, &Error{0, "no section for sound or pictures"}
+		return o, nil, &Error{0, "no audio or video m-section"}
 	}
 	return o, foreign, nil
 }
@@ -71,7 +71,7 @@ func (s *section) detach() {
 // finishOffered is finish for a section of an offer. A section without a known format is for the answer to reject.
 func (s *section) finishOffered() error {
 	if !s.rtcpMux {
-		return &Error{s.line, fmt.Sprintf("section %.20q without rtcp-mux", s.MID)}
+		return &Error{s.line, fmt.Sprintf("m-section %.20q without rtcp-mux", s.MID)}
 	}
 	if s.direction == "" || s.direction == "sendrecv" { // RFC 8866 §6.7
 		s.Direction = sfu.SendRecv

@@ -48,12 +48,12 @@ func TestParseOfferRefuses(t *testing.T) {
 		"no bundle":     {"BUNDLE a v", "BUNDLE a", "BUNDLE"},
 		"no mux":        {"a=sendonly\r\na=rtcp-mux\r\n", "a=sendonly\r\n", "rtcp-mux"},
 		"protocol":      {"m=audio 9 UDP/TLS/RTP/SAVPF", "m=audio 9 RTP/AVP", "protocol"},
-		"only data":     {clientMinimal[len(clientHead):], "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:a\r\n", "no section for sound"},
+		"only data":     {clientMinimal[len(clientHead):], "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:a\r\n", "no audio or video"},
 		"data, no mid":  {"m=audio 9", "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\nm=audio 9", "mid"},
 		"lone rid":      {"a=simulcast:send 1;0", "a=simulcast:send 1;2", "rid"},
 		"no mid":        {"a=mid:v\r\n", "", "mid"},
 		"no m-line":     {clientMinimal[len(clientHead):], "", "no m-line"},
-		"another ufrag": {"a=mid:v\r\n", "a=mid:v\r\na=ice-ufrag:efgh\r\n", "another ice-ufrag"},
+		"another ufrag": {"a=mid:v\r\n", "a=mid:v\r\na=ice-ufrag:efgh\r\n", "ice-ufrag differs"},
 	} {
 		text := strings.Replace(clientMinimal, c.old, c.new, 1)
 		if text == clientMinimal {
@@ -165,7 +165,7 @@ func TestParseFragment(t *testing.T) {
 		"the end of one":       {"m=audio 9 RTP/AVP 0\na=mid:0\na=end-of-candidates\nm=video 9 RTP/AVP 0\n", Fragment{}, ""},
 		"nothing":              {"", Fragment{}, ""},
 		"the same twice":       {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:abcd\n", Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv"}, ""},
-		"two of them":          {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:efgh\n", Fragment{}, "another ice-ufrag"},
+		"two of them":          {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:efgh\n", Fragment{}, "ice-ufrag differs"},
 		"half":                 {"a=ice-pwd:abcdefghijklmnopqrstuv\n", Fragment{}, "no ice-ufrag"},
 		"other half":           {"a=ice-ufrag:abcd\n", Fragment{}, "no ice-pwd"},
 		"short":                {"a=ice-ufrag:abc\n", Fragment{}, "line 1: ice-ufrag"},

@@ -41,10 +41,10 @@ func (p *parser) bundle(finish func(*section) error) (transport, error) {
 	used, any := transport{}, false
 	for _, s := range p.sections {
 		if s.MID == "" {
-			return used, &Error{s.line, "a section without a mid"}
+			return used, &Error{s.line, "m-section without a mid"}
 		}
 		if seen[s.MID] {
-			return used, &Error{s.line, fmt.Sprintf("mid %.20q twice", s.MID)}
+			return used, &Error{s.line, fmt.Sprintf("duplicate mid %.20q", s.MID)}
 		}
 		seen[s.MID] = true
 		if s.Rejected {
@@ -52,7 +52,7 @@ func (p *parser) bundle(finish func(*section) error) (transport, error) {
 		}
 		any = true
 		if !grouped[s.MID] {
-			return used, &Error{s.line, fmt.Sprintf("section %.20q is not in the BUNDLE group", s.MID)}
+			return used, &Error{s.line, fmt.Sprintf("m-section %.20q is not in the BUNDLE group", s.MID)}
 		}
 		if err := finish(s); err != nil {
 			return used, err
@@ -132,7 +132,7 @@ func (t *transport) merge(next transport, line int) error {
 		case *f.have == "":
 			*f.have = f.next
 		case f.next != "" && *f.have != f.next:
-			return &Error{line, "another " + f.name + " than the sections before, although they are bundled"}
+			return &Error{line, f.name + " differs between bundled m-sections"}
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (s *section) finish() error {
 		return nil
 	}
 	if !s.rtcpMux {
-		return &Error{s.line, fmt.Sprintf("section %.20q without rtcp-mux", s.MID)}
+		return &Error{s.line, fmt.Sprintf("m-section %.20q without rtcp-mux", s.MID)}
 	}
 	if err := s.way(); err != nil {
 		return err
@@ -161,7 +161,7 @@ func (s *section) finish() error {
 		return err
 	}
 	if len(s.Codecs) == 0 {
-		return &Error{s.line, fmt.Sprintf("section %.20q has no format with an rtpmap", s.MID)}
+		return &Error{s.line, fmt.Sprintf("m-section %.20q has no format with an rtpmap", s.MID)}
 	}
 	s.sources()
 	return nil
@@ -177,7 +177,7 @@ func (s *section) way() error {
 	case "inactive":
 		s.Direction = sfu.Inactive
 	default: // sendrecv, or none, which means the same (RFC 8866 §6.7)
-		return &Error{s.line, fmt.Sprintf("section %.20q goes both ways, but none was offered so", s.MID)}
+		return &Error{s.line, fmt.Sprintf("m-section %.20q is sendrecv, which was not offered", s.MID)}
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func (s *section) layers() error {
 	if s.simulcast != nil {
 		for _, r := range s.simulcast {
 			if !slices.Contains(s.RIDs, r) {
-				return &Error{s.line, fmt.Sprintf("simulcast names %.20q, which no rid line does", r)}
+				return &Error{s.line, fmt.Sprintf("simulcast refers to undeclared rid %.20q", r)}
 			}
 		}
 		s.RIDs = s.simulcast
@@ -212,7 +212,7 @@ func (s *section) codecs() error {
 	seen := map[string]bool{}
 	for _, pt := range s.formats {
 		if seen[pt] {
-			return &Error{s.line, fmt.Sprintf("format %.20q twice", pt)}
+			return &Error{s.line, fmt.Sprintf("duplicate format %.20q", pt)}
 		}
 		seen[pt] = true
 		c, ok := s.maps[pt]
@@ -220,7 +220,7 @@ func (s *section) codecs() error {
 			continue // static types without a map were not offered
 		}
 		if pt != strconv.Itoa(int(c.PayloadType)) {
-			return &Error{s.line, fmt.Sprintf("payload type %.20q", pt)} // such as "0111"
+			return &Error{s.line, fmt.Sprintf("invalid payload type %.20q", pt)} // such as "0111"
 		}
 		c.FMTP, c.Feedback, c.RTX = s.fmtp[pt], slices.Concat(s.feedback[pt], s.feedback["*"]), rtx[pt]
 		s.Codecs = append(s.Codecs, c)

@@ -24,7 +24,7 @@ type Fragment struct {
 // ParseFragment reads a fragment. Credentials may stand before the m-lines or behind one; in a bundle they are the same everywhere.
 func ParseFragment(text string) (Fragment, error) {
 	if len(text) > MaxFragmentBytes {
-		return Fragment{}, &Error{0, fmt.Sprintf("%d bytes, %d are allowed", len(text), MaxFragmentBytes)}
+		return Fragment{}, &Error{0, fmt.Sprintf("%d bytes exceed the limit of %d", len(text), MaxFragmentBytes)}
 	}
 	p := parser{offer: true}
 	var f Fragment
@@ -52,7 +52,7 @@ func (p *parser) fragment(f *Fragment, t *transport, line string) error {
 	value, attribute := strings.CutPrefix(line, "a=")
 	switch {
 	case strings.ContainsAny(line, "\x00\r"):
-		return p.errorf("a control character")
+		return p.errorf("unexpected control character")
 	case strings.HasPrefix(line, "m="):
 		if n := len(strings.Fields(line)); n < 4 {
 			return p.errorf("an m-line of %d fields, want kind, port, protocol and formats", n)
@@ -94,7 +94,7 @@ func (p *parser) candidate(value string) error {
 		bits       int
 	}{{"component", f[1], 9}, {"priority", f[3], 32}, {"port", f[5], 16}} {
 		if _, err := strconv.ParseUint(n.text, 10, n.bits); err != nil {
-			return p.errorf("%s %.20q of a candidate", n.what, n.text)
+			return p.errorf("invalid candidate %s %.20q", n.what, n.text)
 		}
 	}
 	return nil

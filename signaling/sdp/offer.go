@@ -1,10 +1,10 @@
-// Package sdp writes the offers that Sotto makes and reads the answers that browsers give (RFC 8866, 8829, 3264), and the other way
-// round for clients that offer.
+// Package sdp converts between SDP (RFC 8866, RFC 8829, RFC 3264) and the types of package sfu.
 //
-// It is text on one side and the plain types of package sfu on the other. WriteOffer produces what Chromium and Firefox accept as
-// answerers; ParseAnswer takes what they answer, ParseOffer what clients offer, within bounds, and their errors name the line. Whether
-// an answer fits its offer is for the one who made the offer to judge. A Fragment is the little that trickling and ICE restarts
-// exchange over HTTP. There is no session state here.
+// WriteOffer produces offers that Chromium and Firefox accept. ParseAnswer parses their answers,
+// and ParseOffer the offers of WHIP and WHEP clients. A Fragment is the SDP fragment used for
+// trickle ICE and ICE restarts over HTTP. The parsers limit the size of their input, and their
+// errors name the line. The package is stateless: the offerer checks that an answer matches its
+// offer.
 package sdp
 
 import (

@@ -40,14 +40,14 @@ func problem(status int, detail, hint string) *Problem {
 }
 
 func nothingHere() *Problem {
-	return problem(http.StatusNotFound, "there is no such session", "it has ended; make a new one by an offer")
+	return problem(http.StatusNotFound, "session not found", "the session has ended; send a new offer")
 }
 
 // fromService is the problem of what the Service refuses.
 func fromService(err error) *Problem {
 	var e *wire.Error
 	if !errors.As(err, &e) {
-		e = &wire.Error{Code: wire.Internal, Message: "the server failed", Hint: "its log says more"}
+		e = &wire.Error{Code: wire.Internal, Message: "internal server error", Hint: "see the server log"}
 	}
 	status := frontend.Status(err)
 	switch e.Code {
@@ -78,6 +78,6 @@ func refuse(w http.ResponseWriter, p *Problem) {
 func wrongMethod(allowed string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", allowed)
-		refuse(w, problem(http.StatusMethodNotAllowed, "the method "+r.Method+" is not for this URL", "it takes "+allowed))
+		refuse(w, problem(http.StatusMethodNotAllowed, "the method "+r.Method+" is not allowed for this URL", "allowed methods: "+allowed))
 	}
 }

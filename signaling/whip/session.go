@@ -73,7 +73,7 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 		}
 	}()
 	if !accepts(r, typeOffer) {
-		refuse(w, problem(http.StatusNotAcceptable, "the answer is of type "+typeOffer, "accept that"))
+		refuse(w, problem(http.StatusNotAcceptable, "the answer has the media type "+typeOffer, "include it in the Accept header"))
 		return
 	}
 	text, p := body(w, r, typeOffer, sdp.MaxBytes)
@@ -88,7 +88,7 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 	}
 	o, foreign, err := sdp.ParseOffer(text)
 	if err != nil {
-		refuse(w, problem(http.StatusBadRequest, "the offer: "+strings.TrimPrefix(err.Error(), "sdp: "), "send it as the WebRTC library made it, with one bundle and rtcp-mux"))
+		refuse(w, problem(http.StatusBadRequest, "invalid offer: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the WebRTC library's offer unmodified, with one BUNDLE group and rtcp-mux"))
 		return
 	}
 	query := r.URL.Query()
@@ -116,7 +116,7 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 	h.mu.Lock()
 	h.sessions[name] = s
 	h.mu.Unlock()
-	h.log.Debug("whip: session", slog.String("stream", stream.ID()), slog.String("path", path))
+	h.log.Debug("whip: session created", slog.String("stream", stream.ID()), slog.String("path", path))
 
 	w.Header().Set("Location", s.url)
 	w.Header().Set("ETag", s.etag)
@@ -142,7 +142,7 @@ func (h *Handler) knock(from netip.Prefix) *Problem {
 		return p
 	}
 	if !h.guests.enter(from) {
-		return problem(http.StatusTooManyRequests, "too many sessions from this address", "end some with DELETE")
+		return problem(http.StatusTooManyRequests, "too many sessions from this address", "end unused sessions with DELETE")
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (h *Handler) mine(w http.ResponseWriter, r *http.Request) *session {
 	}
 	sum := sha256.Sum256([]byte(caller.Bearer))
 	if subtle.ConstantTimeCompare(sum[:], s.token[:]) != 1 {
-		refuse(w, problem(http.StatusUnauthorized, "the session was made with another token", "show that"))
+		refuse(w, problem(http.StatusUnauthorized, "the session was created with another token", "send the token that created it"))
 		return nil
 	}
 	return s
@@ -204,12 +204,12 @@ func (h *Handler) patch(w http.ResponseWriter, r *http.Request) {
 	}
 	match := r.Header.Values("If-Match")
 	if len(match) == 0 {
-		refuse(w, problem(http.StatusPreconditionRequired, "If-Match is missing", "name the ETag of the ICE session, or * to restart ICE"))
+		refuse(w, problem(http.StatusPreconditionRequired, "If-Match is missing", "send the ETag of the ICE session, or * to restart ICE"))
 		return
 	}
 	f, err := sdp.ParseFragment(text)
 	if err != nil {
-		refuse(w, problem(http.StatusBadRequest, "the fragment: "+strings.TrimPrefix(err.Error(), "sdp: "), ""))
+		refuse(w, problem(http.StatusBadRequest, "invalid SDP fragment: "+strings.TrimPrefix(err.Error(), "sdp: "), ""))
 		return
 	}
 	s.mu.Lock()
@@ -217,13 +217,13 @@ func (h *Handler) patch(w http.ResponseWriter, r *http.Request) {
 	any, named := matches(match, s.etag)
 	if !any && !named {
 		w.Header().Set("ETag", s.etag)
-		refuse(w, problem(http.StatusPreconditionFailed, "this is not the ETag of the ICE session", "another request has restarted ICE since"))
+		refuse(w, problem(http.StatusPreconditionFailed, "If-Match does not match the ETag of the ICE session", "another request has restarted ICE"))
 		return
 	}
 	news := f.Ufrag != "" && (f.Ufrag != s.ufrag || f.Pwd != s.pwd)
 	switch {
 	case any && f.Ufrag == "":
-		refuse(w, problem(http.StatusBadRequest, "a restart of ICE without ice-ufrag and ice-pwd", "to trickle, name the ETag"))
+		refuse(w, problem(http.StatusBadRequest, "an ICE restart requires ice-ufrag and ice-pwd", "for trickle ICE, send the ETag in If-Match"))
 		return
 	case !any && !news: // candidates, which are not needed
 		w.WriteHeader(http.StatusNoContent)
@@ -287,7 +287,7 @@ func body(w http.ResponseWriter, r *http.Request, kind string, most int64) (stri
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
-		return "", problem(http.StatusRequestEntityTooLarge, "the body has more than "+strconv.FormatInt(most, 10)+" bytes", "")
+		return "", problem(http.StatusRequestEntityTooLarge, "the body exceeds "+strconv.FormatInt(most, 10)+" bytes", "")
 	case err != nil:
 		return "", problem(http.StatusBadRequest, "the body could not be read", "")
 	}

@@ -1,10 +1,15 @@
-// Package whip is the front door of the signaling for clients that make the offer themselves and speak plain HTTP: WHIP (RFC 9725) to
-// publish into a room, WHEP (draft-ietf-wish-whep) to watch it. docs/whip.md shows both.
+// Package whip is the signaling frontend for clients that send an SDP offer over HTTP: WHIP (RFC
+// 9725) to publish into a room, and WHEP (draft-ietf-wish-whep) to watch it.
 //
-// It owns the HTTP resources: one URL for each room to post offers to, one for each session to trickle, restart and end it by, with
-// its entity tags, and the limits on what one address may do. It promises that nothing is kept of a request that was refused, that a
-// session's URL works only for who shows the token that it was made with, and that a session whose media has ended is not found any
-// more. It runs no goroutine. What an offer means, who may make it and what viewers see is of package signaling.
+// It serves one endpoint URL per room and one session URL per stream (trickle ICE, ICE restart and
+// DELETE, with entity tags), and applies per-address limits. Package signaling authorizes the
+// offers and selects the tracks for viewers.
+//
+// Guarantees:
+//   - A refused request leaves no session behind.
+//   - A session URL works only with the token that created it.
+//   - A session whose media has ended returns 404.
+//   - The package starts no goroutines.
 package whip
 
 import (

@@ -1,58 +1,62 @@
 package wire
 
-// BreakoutOpen is for hosts: it makes rooms beside the main one, and has people go there at once. Who is in none of them stays.
+// BreakoutOpen opens breakout rooms and moves the listed participants immediately. All others stay
+// in the main room. Hosts only.
 type BreakoutOpen struct {
-	// One to fifty.
+	// The breakout rooms to open; at least one.
 	Rooms []BreakoutPlan `json:"rooms" limit:"50 items"`
-	// When everybody is called back, in seconds from now, at most a day; left out: when a host does it.
+	// Seconds until the breakout rooms close, at most one day. If omitted, they stay open until a
+	// host closes them.
 	Seconds int `json:"seconds,omitempty"`
 }
 
-// BreakoutPlan is a breakout room to be made.
+// BreakoutPlan describes a breakout room to open.
 type BreakoutPlan struct {
-	// As that of a participant.
+	// Same rules as for a participant's name.
 	Name string `json:"name" limit:"64 characters"`
-	// Participant ids of those who go there. More can be moved there later.
+	// Ids of the participants to move there. More can be moved later.
 	Participants []string `json:"participants" limit:"64 items"`
 }
 
-// BreakoutOpenOK confirms.
+// BreakoutOpenOK confirms the request.
 type BreakoutOpenOK struct {
-	// Participants of the request who are not there any more.
+	// Participant ids of the request that are no longer in the meeting.
 	Missing []string `json:"missing"`
 }
 
-// BreakoutClose is for hosts: it calls everybody back and ends the breakout rooms.
+// BreakoutClose closes the breakout rooms and returns all participants to the main room. Hosts
+// only.
 type BreakoutClose struct {
-	// When, in seconds from now, at most a day; left out: at once.
+	// Delay in seconds, at most one day. If omitted, the rooms close immediately.
 	Seconds int `json:"seconds,omitempty"`
 }
 
-// BreakoutCloseOK confirms.
+// BreakoutCloseOK confirms the request.
 type BreakoutCloseOK struct{}
 
-// BreakoutMove has somebody go to another room. Hosts move anybody to anywhere, others go to the main room and back to where a host has
-// sent them.
+// BreakoutMove moves a participant to a breakout room or to the main room. Hosts may move anyone to
+// any room. Other participants may move only themselves, between the main room and their assigned
+// breakout room.
 type BreakoutMove struct {
-	// Who; left out: the client itself.
+	// Participant id; if omitted, the client itself.
 	Participant string `json:"participant,omitempty" limit:"64 bytes"`
-	// Id of the breakout room; left out: the main room.
+	// Breakout room id; if omitted, the main room.
 	Room string `json:"room,omitempty" limit:"64 bytes"`
 }
 
-// BreakoutMoveOK confirms.
+// BreakoutMoveOK confirms the request.
 type BreakoutMoveOK struct{}
 
-// Breakouts says which breakout rooms there are.
+// Breakouts reports the current breakout rooms.
 type Breakouts struct {
 	Breakouts BreakoutState `json:"breakouts"`
 }
 
-// BreakoutState is the breakout rooms.
+// BreakoutState is the state of a meeting's breakout rooms.
 type BreakoutState struct {
-	// None: there are no breakout rooms, and everybody is in the main one.
+	// The open breakout rooms. If empty, all participants are in the main room.
 	Rooms []Breakout `json:"rooms"`
-	// When everybody is called back, milliseconds since 1970-01-01 UTC; 0: when a host does it.
+	// Time at which they close, in Unix milliseconds; 0 if no timer is set.
 	EndsAt int64 `json:"endsAt"`
 }
 
@@ -60,23 +64,24 @@ type BreakoutState struct {
 type Breakout struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	// Who is in it now; for hosts, others are not told.
+	// The current members. Empty unless the client is a host.
 	Members []BreakoutMember `json:"members"`
 }
 
-// BreakoutMember is somebody in a breakout room.
+// BreakoutMember is a participant in a breakout room.
 type BreakoutMember struct {
 	// Participant id.
 	Participant string `json:"participant"`
 	Name        string `json:"name"`
 }
 
-// Moved says that the client is in another room of the meeting now: it sees, hears and reads those who are there, and nobody else. Its
-// session, its tracks and the connection stay; subscriptions are gone.
+// Moved reports that the client is now in another breakout room or in the main room, and exchanges
+// media and chat only with the participants there. The session, its published tracks and the
+// connection remain; all subscriptions have ended.
 type Moved struct {
-	// Id of the breakout room; "": the main room.
+	// Breakout room id; "" for the main room.
 	Room string `json:"room"`
-	// Everybody in it, the client itself included.
+	// All participants in that room, including the client.
 	Roster []Participant `json:"roster"`
 }
 

@@ -1,42 +1,43 @@
 package wire
 
-// Caption is for captioners: it says, in writing, what somebody says.
+// Caption sends the text of a live caption. Captioners only.
 type Caption struct {
-	// Participant id of who speaks; left out: that is not known.
+	// Participant id of the speaker; omitted if unknown.
 	Speaker string `json:"speaker,omitempty" limit:"64 bytes"`
 	// Language tag (RFC 5646), such as "en" or "ja".
 	Language string `json:"language" limit:"35 bytes"`
-	// Names the passage: the captioner's choice. A later text of the same passage and language stands in place of the earlier one.
+	// Passage id, chosen by the captioner. A later text with the same passage and language replaces
+	// the earlier one.
 	Passage string `json:"passage" limit:"64 bytes"`
-	// All of the passage so far; as in chat.
+	// The whole passage so far; same rules as in chat.
 	Text string `json:"text" limit:"2048 bytes"`
-	// No other text of the passage follows.
+	// Whether this is the last text of the passage.
 	Final bool `json:"final,omitempty"`
 }
 
-// CaptionOK confirms.
+// CaptionOK confirms the request.
 type CaptionOK struct{}
 
-// Captions asks for captions, or for no more of them.
+// Captions turns the delivery of captions on or off.
 type Captions struct {
-	// The language wanted; left out: no captions.
+	// Language tag of the captions to receive; omit it to turn captions off.
 	Language string `json:"language,omitempty" limit:"35 bytes"`
 }
 
-// CaptionsOK confirms.
+// CaptionsOK confirms the request.
 type CaptionsOK struct{}
 
-// CaptionLine is a caption in the language that the client has asked for.
+// CaptionLine is a caption in the language that the client requested.
 type CaptionLine struct {
 	// Participant id of the captioner.
 	From string `json:"from"`
-	// Participant id of who speaks; "" if that is not known.
+	// Participant id of the speaker; "" if unknown.
 	Speaker  string `json:"speaker"`
 	Language string `json:"language"`
-	// A later text of the same captioner and passage stands in place of the earlier one.
+	// Passage id. A later text with the same captioner and passage replaces the earlier one.
 	Passage string `json:"passage"`
 	Text    string `json:"text"`
-	// No other text of the passage follows.
+	// Whether this is the last text of the passage.
 	Final bool `json:"final"`
 }
 

@@ -1,83 +1,85 @@
 package wire
 
-// Chat sends a line of text to everybody in the room; in a breakout room, to those who are in it.
+// Chat sends a chat message to all participants in the sender's room or breakout room.
 type Chat struct {
-	// The text: something that can be seen, no control characters but line breaks and tabs.
+	// Must contain a visible character, and no control characters except line breaks and tabs.
 	Text string `json:"text" limit:"2048 bytes"`
-	// To all breakout rooms, and the main one; for hosts.
+	// Send to the main room and all breakout rooms. Hosts only.
 	Everywhere bool `json:"everywhere,omitempty"`
 }
 
-// ChatOK says that the line was sent. The chat event goes to the sender too, under the same id.
+// ChatOK confirms that the message was sent. The sender also receives the chat event, with the same
+// id.
 type ChatOK struct {
-	// Id of the line, unique in the room.
+	// Message id, unique in the room.
 	ID string `json:"id"`
-	// Time of the server, milliseconds since 1970-01-01 UTC.
+	// Server time in Unix milliseconds.
 	At int64 `json:"at"`
 }
 
-// ChatEdit changes an own line.
+// ChatEdit replaces the text of one of the client's own messages.
 type ChatEdit struct {
-	// Id of the line.
+	// Message id.
 	Line string `json:"line" limit:"64 bytes"`
-	// What it is to say from now on; as in chat.
+	// The new text; same rules as in chat.
 	Text string `json:"text" limit:"2048 bytes"`
 }
 
-// ChatEditOK confirms.
+// ChatEditOK confirms the request.
 type ChatEditOK struct{}
 
-// ChatDelete takes an own line away; hosts may take any away.
+// ChatDelete deletes one of the client's own messages. Hosts may delete any message.
 type ChatDelete struct {
-	// Id of the line.
+	// Message id.
 	Line string `json:"line" limit:"64 bytes"`
 }
 
-// ChatDeleteOK confirms.
+// ChatDeleteOK confirms the request.
 type ChatDeleteOK struct{}
 
-// History asks for the lines of chat that the server still has, those from before the client came included.
+// History requests the chat messages that the server retains, including those sent before the
+// client joined.
 type History struct{}
 
-// HistoryOK has them.
+// HistoryOK returns the retained chat messages.
 type HistoryOK struct {
-	// The oldest first.
+	// Oldest first.
 	Lines []ChatLine `json:"lines"`
-	// Whether older ones were forgotten.
+	// Whether older messages were dropped.
 	Cut bool `json:"cut"`
 }
 
-// ChatLine is a line of chat, of others or of the client itself.
+// ChatLine is a chat message from any participant, including the client itself.
 type ChatLine struct {
-	// Id of the line, unique in the room: "c" and a number that is higher than that of every line before.
+	// Message id, unique in the room: "c" followed by a number that increases with every message.
 	ID string `json:"id"`
 	// Participant id of the sender.
 	From string `json:"from"`
-	// Name of the sender when it was sent.
+	// The sender's name at the time of sending.
 	Name string `json:"name"`
 	Text string `json:"text"`
-	// Time of the server, milliseconds since 1970-01-01 UTC.
+	// Server time in Unix milliseconds.
 	At int64 `json:"at"`
-	// When it was changed last; left out if never.
+	// Time of the last edit in Unix milliseconds; omitted if never edited.
 	Edited int64 `json:"edited,omitempty"`
-	// It is read in all breakout rooms, and the main one.
+	// Whether the message is visible in the main room and all breakout rooms.
 	Everywhere bool `json:"everywhere,omitempty"`
 }
 
-// ChatEdited says that a line has changed.
+// ChatEdited reports that a message was edited.
 type ChatEdited struct {
-	// Id of the line.
+	// Message id.
 	ID   string `json:"id"`
 	Text string `json:"text"`
-	// Time of the server, milliseconds since 1970-01-01 UTC.
+	// Server time in Unix milliseconds.
 	Edited int64 `json:"edited"`
 }
 
-// ChatDeleted says that a line was taken away.
+// ChatDeleted reports that a message was deleted.
 type ChatDeleted struct {
-	// Id of the line.
+	// Message id.
 	ID string `json:"id"`
-	// Participant id of who did it: its sender or a host.
+	// Participant id of the sender or host who deleted it.
 	By string `json:"by"`
 }
 

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// Frame is a decoded request with the id that its reply refers to.
+// Frame is a decoded request and its id.
 type Frame struct {
 	ID      int64
 	Request Request
@@ -24,12 +24,12 @@ var requestTypes = func() map[string]reflect.Type {
 	return m
 }()
 
-// Decode reads a client's frame. When it fails, the Frame still has the id if that could be read, so that the refusal reaches
-// the request it is about.
+// Decode decodes and validates a frame from a client. On failure the Frame still has the request
+// id, if it was readable, so that the error can be matched to the request.
 func Decode(text []byte) (Frame, *Error) {
 	var f Frame
 	if len(text) > MaxFrameBytes {
-		return f, refuse(TooLarge, fmt.Sprintf("the frame has %d bytes, %d are allowed", len(text), MaxFrameBytes), "")
+		return f, refuse(TooLarge, fmt.Sprintf("the frame has %d bytes; the limit is %d", len(text), MaxFrameBytes), "")
 	}
 	object, err := decodeObject(text, "the frame")
 	if err != nil {
@@ -41,7 +41,7 @@ func Decode(text []byte) (Frame, *Error) {
 	}
 	if f.ID <= 0 {
 		f.ID = 0
-		return f, refuse(BadRequest, "field id: want a positive integer", "number requests from 1 upwards")
+		return f, refuse(BadRequest, "field id: want a positive integer", "use increasing request ids, starting at 1")
 	}
 	var kind string
 	if err := decodeValue(object["type"], reflect.ValueOf(&kind).Elem(), "type"); err != nil {
@@ -59,7 +59,8 @@ func Decode(text []byte) (Frame, *Error) {
 	return f, nil
 }
 
-// DecodeBody reads the JSON body of an HTTP call into a struct of this package, as strictly as Decode.
+// DecodeBody decodes the JSON body of an HTTP request into a struct of this package, with the same
+// validation as Decode.
 func DecodeBody(text []byte, into any) *Error {
 	object, err := decodeObject(text, "the body")
 	if err != nil {
@@ -175,12 +176,12 @@ func checkLimit(f field, v reflect.Value, name string) *Error {
 		n = utf8.RuneCountInString(v.String())
 	case "items":
 		if n = v.Len(); n > f.limit {
-			return refuse(TooMany, fmt.Sprintf("field %s has %d items, %d are allowed", name, n, f.limit), "")
+			return refuse(TooMany, fmt.Sprintf("field %s has %d items; the limit is %d", name, n, f.limit), "")
 		}
 		return nil
 	}
 	if n > f.limit {
-		return refuse(TooLarge, fmt.Sprintf("field %s has %d %s, %d are allowed", name, n, f.unit, f.limit), "")
+		return refuse(TooLarge, fmt.Sprintf("field %s has %d %s; the limit is %d", name, n, f.unit, f.limit), "")
 	}
 	return nil
 }
@@ -192,7 +193,7 @@ func checkEnumeration(s string, v reflect.Value, name string) *Error {
 			return nil
 		}
 	}
-	return refuse(BadRequest, fmt.Sprintf("field %s: %s is none of %s", name, quote(s), strings.Join(values, ", ")), "")
+	return refuse(BadRequest, fmt.Sprintf("field %s: %s is not one of %s", name, quote(s), strings.Join(values, ", ")), "")
 }
 
 func wrongType(name, want string) *Error {

@@ -7,13 +7,13 @@ import (
 	"strconv"
 )
 
-// Body is an encoded event without its seq, so that one encoding serves every session that gets the event.
+// Body is an encoded event without its seq, so that an event is encoded once for all recipients.
 type Body struct{ text []byte }
 
 // Len returns the size of the encoding.
 func (b Body) Len() int { return len(b.text) }
 
-// EncodeEvent encodes an event. Lists that are nil are sent as empty ones.
+// EncodeEvent encodes an event. Nil slices are encoded as empty arrays.
 func EncodeEvent(e Event) (Body, error) {
 	text, err := tagged(e.Kind(), e)
 	return Body{text}, err
@@ -26,7 +26,7 @@ func (b Body) Frame(dst []byte, seq int64) []byte {
 	return append(dst, b.text...)
 }
 
-// EncodeReply returns the frame that answers the request with that id.
+// EncodeReply encodes the reply to the request with id re.
 func EncodeReply(re int64, r Reply) ([]byte, error) {
 	text, err := tagged(r.Kind(), r)
 	if err != nil {
@@ -37,7 +37,7 @@ func EncodeReply(re int64, r Reply) ([]byte, error) {
 	return append(dst, text...), nil
 }
 
-// EncodeRequest returns the frame of a request: what clients in Go send.
+// EncodeRequest encodes a request, for use by clients.
 func EncodeRequest(id int64, r Request) ([]byte, error) {
 	text, err := tagged(r.Kind(), r)
 	if err != nil {
@@ -84,12 +84,13 @@ func fillLists(v reflect.Value) {
 	}
 }
 
-// ServerFrame is what a client receives: a Reply with the id of its request, or an Event with its seq.
+// ServerFrame is a decoded frame from the server: a Reply with its request's id, or an Event with
+// its seq.
 type ServerFrame struct {
 	Re    int64
 	Reply Reply
 	Seq   int64
-	Event Event // nil for a type that this version does not know; Kind has its name
+	Event Event // nil for an unknown event type; Kind has its name
 	Kind  string
 }
 
@@ -104,8 +105,8 @@ var replyTypes, eventTypes = func() (map[string]reflect.Type, map[string]reflect
 	return replies, events
 }()
 
-// DecodeServer reads a server's frame: what clients in Go receive. It is lenient where Decode is strict, so that an older client
-// may talk to a newer server: unknown fields, values and events pass.
+// DecodeServer decodes a frame from the server, for use by clients. Unlike Decode it accepts
+// unknown values and event types, so that an older client works with a newer server.
 func DecodeServer(text []byte) (ServerFrame, error) {
 	var head struct {
 		Re   *int64 `json:"re"`
@@ -113,7 +114,7 @@ func DecodeServer(text []byte) (ServerFrame, error) {
 		Type string `json:"type"`
 	}
 	if err := json.Unmarshal(text, &head); err != nil {
-		return ServerFrame{}, fmt.Errorf("wire: decode a server's frame: %w", err)
+		return ServerFrame{}, fmt.Errorf("wire: decode server frame: %w", err)
 	}
 	f := ServerFrame{Kind: head.Type}
 	switch {
@@ -140,7 +141,7 @@ func DecodeServer(text []byte) (ServerFrame, error) {
 		}
 		f.Event = v.Interface().(Event)
 	default:
-		return f, fmt.Errorf("wire: a server's frame has neither re nor seq")
+		return f, fmt.Errorf("wire: server frame has neither re nor seq")
 	}
 	return f, nil
 }

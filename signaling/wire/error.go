@@ -1,29 +1,30 @@
 package wire
 
-// Code is the stable name of an error. Programs match it; people read message and hint.
+// Code is the stable identifier of an error. Programs should match the code, not the message or
+// hint.
 type Code string
 
-// The codes. None is ever renamed or used for something else.
+// The error codes. A code is never renamed or reused.
 const (
-	BadRequest         Code = "bad_request"         // malformed, a field missing or of the wrong type, an unknown type or value
-	UnsupportedVersion Code = "unsupported_version" // the server does not speak the version asked for
-	Unauthorized       Code = "unauthorized"        // no token, or one that does not verify
-	TokenExpired       Code = "token_expired"       // the token was good once; get a new one
-	Forbidden          Code = "forbidden"           // known, but not allowed
-	RoomClosed         Code = "room_closed"         // the room was closed for good
-	RoomFull           Code = "room_full"           // no seat is free
+	BadRequest         Code = "bad_request"         // malformed JSON, a missing or mistyped field, or an unknown type or value
+	UnsupportedVersion Code = "unsupported_version" // the server does not support the requested protocol version
+	Unauthorized       Code = "unauthorized"        // the token is missing or invalid
+	TokenExpired       Code = "token_expired"       // the token has expired; get a new one
+	Forbidden          Code = "forbidden"           // authenticated, but not permitted
+	RoomClosed         Code = "room_closed"         // the room was closed permanently
+	RoomFull           Code = "room_full"           // the limit of participants, viewers or waiting clients is reached
 	NotFound           Code = "not_found"           // no such room, participant or track
-	TooLarge           Code = "too_large"           // a frame, body or text above its limit
+	TooLarge           Code = "too_large"           // a frame, body or text exceeds its size limit
 	RateLimited        Code = "rate_limited"        // too many requests; see retryAfterMs
-	TooMany            Code = "too_many"            // a list or a count above its limit
-	Conflict           Code = "conflict"            // does not fit the state: joined already, id used before
+	TooMany            Code = "too_many"            // a list or count exceeds its limit
+	Conflict           Code = "conflict"            // not valid in the current state, such as a second join or a reused id
 	StaleOffer         Code = "stale_offer"         // the answer is not for the outstanding offer
 	SessionGone        Code = "session_gone"        // no such session, or it cannot be resumed without a gap; join again
-	Internal           Code = "internal"            // the server's fault; its log says more
-	UnsupportedCodec   Code = "unsupported_codec"   // unknown, or not for this kind of media
-	InLobby            Code = "lobby"               // a host lets people in: knock
-	RoomLocked         Code = "room_locked"         // a host lets nobody else in
-	Misdirected        Code = "misdirected"         // accounts count at another address of this appliance
+	Internal           Code = "internal"            // a server error; see the server log
+	UnsupportedCodec   Code = "unsupported_codec"   // the codec is unknown or does not match the media kind
+	InLobby            Code = "lobby"               // a host must admit the client; send knock
+	RoomLocked         Code = "room_locked"         // a host has locked the room
+	Misdirected        Code = "misdirected"         // accounts are served at another address of this appliance
 )
 
 // Values returns the known codes.
@@ -36,21 +37,21 @@ func (Code) Values() []string {
 	}
 }
 
-// Error is a refusal as the client sees it.
+// Error describes why a request failed.
 type Error struct {
 	Code Code `json:"code"`
-	// What is wrong, in English, for people.
+	// Human-readable description, in English.
 	Message string `json:"message"`
-	// What to do about it, in English, for people; may be "".
+	// Human-readable remedy, in English; may be "".
 	Hint string `json:"hint"`
-	// When to try again, in milliseconds; 0 where trying again does not help or needs no wait.
+	// Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay.
 	RetryAfterMs int `json:"retryAfterMs"`
 }
 
 // Error implements error.
 func (e *Error) Error() string { return "wire: " + string(e.Code) + ": " + e.Message }
 
-// Is makes errors.Is match by code, so that callers need not compare texts.
+// Is makes errors.Is match by code, so that callers need not compare messages.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code

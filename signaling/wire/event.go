@@ -1,104 +1,109 @@
 package wire
 
-// Offer is an offer to answer with its number. The next one comes only after the answer.
+// Offer is an SDP offer from the server. The server sends the next one only after the answer.
 type Offer struct {
+	// Offer version, to be repeated in the answer.
 	Number int `json:"number"`
-	// For setRemoteDescription.
+	// The SDP for setRemoteDescription.
 	SDP string `json:"sdp"`
-	// What each section is for, in the order of the m-lines.
+	// The purpose of each m-section, in SDP order.
 	Sections []OfferSection `json:"sections"`
 }
 
-// OfferSection says what one m-line is for.
+// OfferSection describes the purpose of one m-section.
 type OfferSection struct {
-	// The section's mid, as RTCRtpTransceiver.mid.
+	// The mid, as in RTCRtpTransceiver.mid.
 	MID string `json:"mid"`
-	// Set when the client is to send here: what belongs here.
+	// The source that the client should send on this m-section; omitted if it does not send here.
 	Source Source `json:"source,omitempty"`
-	// Set when the client is to send here: its own track. Left out in slots, where the server sends, and in sections out of use.
+	// Id of the track that the client sends on this m-section; omitted for slots and unused
+	// m-sections.
 	Track string `json:"track,omitempty"`
-	// Set in the section for data channels.
+	// Whether this is the m-section for data channels.
 	Data bool `json:"data,omitempty"`
 }
 
-// Slots says what plays in each of the sections where the server sends: all of them, every time.
+// Slots maps the m-sections on which the server sends to tracks. Every event lists all slots.
 type Slots struct {
 	Slots []Slot `json:"slots"`
 }
 
-// Slot is the binding of one section where the server sends.
+// Slot binds an m-section on which the server sends to a track.
 type Slot struct {
-	// The section's mid.
+	// The mid of the m-section.
 	MID string `json:"mid"`
-	// The track that plays here; "" while the slot is free.
+	// Track id; "" while the slot is free.
 	Track string `json:"track"`
-	// Whose track it is; "" while the slot is free.
+	// Participant id of the track's publisher; "" while the slot is free.
 	Participant string `json:"participant"`
 }
 
-// Demand says how many layers of an own track anybody can make use of: those above need not be encoded. All of them are wanted until
-// an event says otherwise.
+// Demand reports how many layers of a published track the subscribers can use. The client need not
+// encode the higher ones. Until the first such event, all layers are needed.
 type Demand struct {
-	// An own track.
+	// Id of one of the client's tracks.
 	Track string `json:"track"`
-	// How many, from the lowest; at least 1.
+	// Number of layers, counted from the lowest; at least 1.
 	Layers int `json:"layers"`
 }
 
-// Quality says how well tracks arrive, whenever that has changed: own ones at the server, those of others at the client. A track of
-// which nothing was said is good.
+// Quality reports changes in reception quality: at the server for the client's own tracks, at the
+// client for subscribed tracks. A track's initial grade is good.
 type Quality struct {
-	// Tracks that have become better or worse.
+	// The tracks whose grade has changed.
 	Tracks []TrackQuality `json:"tracks"`
 }
 
-// TrackQuality says how well a track arrives.
+// TrackQuality is the reception quality of one track.
 type TrackQuality struct {
 	// Track id.
 	Track string `json:"track"`
 	Grade Grade  `json:"grade"`
 }
 
-// DataClosed says that the server has closed, or not opened, one of the client's data channels, or lost all of them.
+// DataClosed reports that the server has closed or refused one of the client's data channels, or
+// has lost all of them.
 type DataClosed struct {
-	// The channel's label; "" with the reason moved, which is about all of them.
+	// The channel's label; "" for the reason moved, which affects all channels.
 	Label string `json:"label"`
-	// Participant id of the sender of what came in it, the client itself for a channel that it has opened; "" with the reason moved.
-	// When a receiver was slow, the sender of the messages is told too, and this is then the receiver.
+	// Participant id of the channel's sender, which is the client itself for a channel that it
+	// opened; "" for the reason moved. If a receiver was too slow, the sender is notified too, and
+	// this field then names the receiver.
 	From   string     `json:"from"`
 	Reason DataReason `json:"reason"`
 }
 
-// Media says how the media transport of the client itself fares, as the server sees it.
+// Media reports the state of the client's media transport, as seen by the server.
 type Media struct {
 	State MediaState `json:"state"`
 }
 
-// Joined says that somebody came. It is not sent to the one who joined.
+// Joined reports that another participant has joined.
 type Joined struct {
 	Participant Participant `json:"participant"`
 }
 
-// Left says that somebody is gone, with all tracks.
+// Left reports that a participant has left. All of the participant's tracks have ended.
 type Left struct {
 	// Participant id.
 	Participant string     `json:"participant"`
 	Reason      LeftReason `json:"reason"`
 }
 
-// Updated gives the new state of a participant, perhaps the client itself: whatever has changed about it that has no event of its own.
+// Updated reports the new state of a participant, possibly the client itself, after a change that
+// has no event of its own.
 type Updated struct {
 	Participant Participant `json:"participant"`
 }
 
-// TrackAdded says that a participant, perhaps the client itself, publishes a new track.
+// TrackAdded reports that a participant, possibly the client itself, has published a track.
 type TrackAdded struct {
 	// Participant id.
 	Participant string `json:"participant"`
 	Track       Track  `json:"track"`
 }
 
-// TrackRemoved says that a track has ended; slots that played it are free.
+// TrackRemoved reports that a track has ended. Slots that carried it are free.
 type TrackRemoved struct {
 	// Participant id.
 	Participant string `json:"participant"`
@@ -106,18 +111,18 @@ type TrackRemoved struct {
 	Track string `json:"track"`
 }
 
-// TrackMuted says that a track was muted or unmuted.
+// TrackMuted reports that a track was muted or unmuted.
 type TrackMuted struct {
 	// Participant id of the owner.
 	Participant string `json:"participant"`
 	// Track id.
 	Track string `json:"track"`
 	Muted bool   `json:"muted"`
-	// Participant id of the one who did it: the owner or a host; "" for the server's administrator.
+	// Participant id of the owner or host who made the change; "" for the administrator.
 	By string `json:"by"`
 }
 
-// TrackLive says that the first packet of a track has arrived at the server.
+// TrackLive reports that the server has received the first packet of a track.
 type TrackLive struct {
 	// Participant id of the owner.
 	Participant string `json:"participant"`
@@ -125,68 +130,73 @@ type TrackLive struct {
 	Track string `json:"track"`
 }
 
-// Speaker says who speaks.
+// Speaker reports the active speaker.
 type Speaker struct {
-	// Participant id; "" when nobody speaks.
+	// Participant id; "" if there is no active speaker.
 	Participant string `json:"participant"`
 }
 
-// Recording says that the meeting is being recorded from now on, or no more.
+// Recording reports that a recording has started or ended.
 type Recording struct {
 	Recording RecordingState `json:"recording"`
 }
 
-// RecordingState says whether a meeting is being recorded. Clients show it to everybody, for as long as it is active.
+// RecordingState is the recording status of a meeting. Clients must show an indicator while it is
+// active.
 type RecordingState struct {
 	Active bool `json:"active"`
-	// When it began, milliseconds since 1970-01-01 UTC; 0 if it never did.
+	// Start time in Unix milliseconds; 0 if no recording was started.
 	Since int64 `json:"since"`
-	// Participant id of the host who began it; "" for the server's administrator.
+	// Participant id of the host who started it; "" for the administrator.
 	By string `json:"by"`
-	// Why it is not active any more; left out while it is, and if it never was.
+	// Why the recording ended; omitted while it is active or if none was started.
 	Ended RecordingEnd `json:"ended,omitempty"`
 }
 
-// Removed says that the client has lost its seat for good; the socket is closed with code 4003 after it.
+// Removed reports that the client was removed from the meeting. The WebSocket then closes with code
+// 4003.
 type Removed struct {
 	Reason RemovedReason `json:"reason"`
 }
 
-// Closing says that the server stops; the socket is closed with code 1001 after it. Join again, not resume.
+// Closing reports that the server is shutting down. The WebSocket then closes with code 1001. The
+// session cannot be resumed; join again.
 type Closing struct {
-	// For people.
+	// Human-readable reason.
 	Reason string `json:"reason"`
-	// When to try again, in milliseconds.
+	// Milliseconds to wait before reconnecting.
 	RetryAfterMs int `json:"retryAfterMs"`
 }
 
-// Participant is one member of a room.
+// Participant is one entry in a room's roster.
 type Participant struct {
 	ID     string  `json:"id"`
 	Name   string  `json:"name"`
 	Role   Role    `json:"role"`
 	Tracks []Track `json:"tracks"`
-	// False while the socket is lost and the seat is kept.
+	// False while the participant is disconnected and the session can still be resumed.
 	Connected bool `json:"connected"`
-	// Nobody's: the seat stands for the viewers of the broadcast, and is there as long as there are some.
+	// Whether this entry represents the viewers of the broadcast. It exists while there are
+	// viewers.
 	Broadcast bool `json:"broadcast,omitempty"`
-	// Whether the participant has data channels; left out if not.
+	// State of the participant's data channels; omitted if there are none.
 	Data DataState `json:"data,omitempty"`
-	// When the hand was raised, milliseconds since 1970-01-01 UTC, no two alike: the order of speaking. Left out while it is down.
+	// Time at which the hand was raised, in Unix milliseconds; omitted while it is down. Values are
+	// unique and give the speaking order.
 	Hand int64 `json:"hand,omitempty"`
-	// A host wants everybody to see this participant large.
+	// Whether a host has spotlighted the participant.
 	Spotlight bool `json:"spotlight,omitempty"`
-	// A host lets nothing through that the participant writes, and no reactions.
+	// Whether a host has disabled the participant's chat and reactions.
 	Quiet bool `json:"quiet,omitempty"`
 	// Languages of the captions that the participant sends.
 	Captions []string `json:"captions,omitempty"`
-	// Mail domain of the account under which the participant has joined; left out for guests.
+	// Email domain of the participant's account; omitted for guests.
 	Domain string `json:"domain,omitempty"`
-	// What the maker of the join token says of the participant, for programs.
+	// Application-defined metadata from the join token.
 	Metadata string `json:"metadata,omitempty"`
 }
 
-// Track is one publication.
+// Track is a published audio or video track.
 type Track struct {
 	ID     string `json:"id"`
 	Source Source `json:"source"`
@@ -195,20 +205,20 @@ type Track struct {
 	Codec     string `json:"codec"`
 	Muted     bool   `json:"muted"`
 	Simulcast bool   `json:"simulcast"`
-	// Whether a packet of it has arrived at the server.
+	// Whether the server has received a packet of the track.
 	Live bool `json:"live"`
-	// What its owner said of it: encrypted end to end.
+	// Whether the publisher declared the track end-to-end encrypted.
 	Encrypted bool `json:"encrypted,omitempty"`
 }
 
-// Role says what a participant may do.
+// Role determines a participant's permissions.
 type Role string
 
 // The roles.
 const (
 	RoleHost        Role = "host"
 	RoleParticipant Role = "participant"
-	RoleCaptioner   Role = "captioner" // a participant who writes down what is said
+	RoleCaptioner   Role = "captioner" // a participant who may send captions
 )
 
 // Values returns the known roles.
@@ -245,14 +255,14 @@ func (MediaState) Values() []string {
 	return []string{string(MediaConnecting), string(MediaConnected), string(MediaDisconnected), string(MediaFailed), string(MediaClosed)}
 }
 
-// Grade says how well something arrives.
+// Grade is a level of reception quality.
 type Grade string
 
 // The grades.
 const (
 	GradeGood Grade = "good"
-	GradeFair Grade = "fair" // one notices
-	GradePoor Grade = "poor" // one minds
+	GradeFair Grade = "fair" // noticeably degraded
+	GradePoor Grade = "poor" // severely degraded
 )
 
 // Values returns the known grades.
@@ -260,28 +270,28 @@ func (Grade) Values() []string {
 	return []string{string(GradeGood), string(GradeFair), string(GradePoor)}
 }
 
-// DataState says what becomes of what a participant sends on data channels.
+// DataState is the state of a participant's data channels.
 type DataState string
 
-// The states of data.
+// The states of data channels.
 const (
 	DataOpen  DataState = "open"
-	DataMuted DataState = "muted" // by a host: nothing of it is passed on
+	DataMuted DataState = "muted" // muted by a host: messages are not forwarded
 )
 
 // Values returns the known states.
 func (DataState) Values() []string { return []string{string(DataOpen), string(DataMuted)} }
 
-// DataReason says why the server has closed a data channel.
+// DataReason is the reason why the server closed a data channel.
 type DataReason string
 
 // The reasons to close a data channel.
 const (
-	DataSlow     DataReason = "slow"      // what came in it was not taken in time
-	DataTooMany  DataReason = "too-many"  // the client has opened as many as it may
-	DataRefused  DataReason = "refused"   // its label or protocol is too long, or no text
-	DataTooLarge DataReason = "too-large" // a message in it was larger than it may be
-	DataMoved    DataReason = "moved"     // another server has the meeting now; join again for new channels
+	DataSlow     DataReason = "slow"      // the receiver did not read its messages in time
+	DataTooMany  DataReason = "too-many"  // the client has reached its channel limit
+	DataRefused  DataReason = "refused"   // the label or protocol is too long or is not valid text
+	DataTooLarge DataReason = "too-large" // a message exceeded the size limit
+	DataMoved    DataReason = "moved"     // the meeting moved to another server; join again for new channels
 )
 
 // Values returns the known reasons.
@@ -289,16 +299,16 @@ func (DataReason) Values() []string {
 	return []string{string(DataSlow), string(DataTooMany), string(DataRefused), string(DataTooLarge), string(DataMoved)}
 }
 
-// LeftReason says why somebody is gone.
+// LeftReason is the reason why a participant left.
 type LeftReason string
 
-// The reasons to be gone.
+// The reasons for leaving.
 const (
-	LeftLeave   LeftReason = "leave"   // left of own accord, by request or by closing its media
-	LeftExpired LeftReason = "expired" // the socket was lost and not resumed in time
+	LeftLeave   LeftReason = "leave"   // sent leave, or closed the peer connection
+	LeftExpired LeftReason = "expired" // disconnected and did not resume in time
 	LeftRemoved LeftReason = "removed" // removed by a host or an administrator
-	LeftError   LeftReason = "error"   // ended by the server because of a fault
-	LeftMoved   LeftReason = "moved"   // to another breakout room, or the main one
+	LeftError   LeftReason = "error"   // the server ended the session because of an error
+	LeftMoved   LeftReason = "moved"   // moved to another breakout room or to the main room
 )
 
 // Values returns the known reasons.
@@ -306,10 +316,10 @@ func (LeftReason) Values() []string {
 	return []string{string(LeftLeave), string(LeftExpired), string(LeftRemoved), string(LeftError), string(LeftMoved)}
 }
 
-// RemovedReason says why the client has lost its seat.
+// RemovedReason is the reason why the client was removed.
 type RemovedReason string
 
-// The reasons to lose the seat.
+// The reasons for removal.
 const (
 	RemovedByHost  RemovedReason = "host"
 	RemovedByAdmin RemovedReason = "admin"
@@ -321,14 +331,14 @@ func (RemovedReason) Values() []string {
 	return []string{string(RemovedByHost), string(RemovedByAdmin), string(RemovedClosed)}
 }
 
-// RecordingEnd says why a recording has ended.
+// RecordingEnd is the reason why a recording ended.
 type RecordingEnd string
 
 // The reasons for the end of a recording.
 const (
-	RecordingStopped RecordingEnd = "stopped" // by a host, or the server's administrator
-	RecordingFull    RecordingEnd = "full"    // the server has no room for more
-	RecordingFailed  RecordingEnd = "failed"  // the server cannot write it, or has lost the meeting to another one
+	RecordingStopped RecordingEnd = "stopped" // stopped by a host or the administrator
+	RecordingFull    RecordingEnd = "full"    // the storage limit was reached or the disk is full
+	RecordingFailed  RecordingEnd = "failed"  // writing failed, or the meeting moved to another server
 )
 
 // Values returns the known reasons.

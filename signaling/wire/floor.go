@@ -1,73 +1,74 @@
 package wire
 
-// Hand raises or lowers the client's own hand. Everybody sees it in the event updated.
+// Hand raises or lowers the client's hand. Participants see the change in the updated event.
 type Hand struct {
-	// The state wanted.
+	// The desired state.
 	Raised bool `json:"raised"`
 }
 
-// HandOK confirms.
+// HandOK confirms the request.
 type HandOK struct{}
 
-// React shows everybody an emoji for a moment.
+// React sends an emoji reaction to the participants.
 type React struct {
-	// One emoji, and nothing else.
+	// Exactly one emoji.
 	Emoji string `json:"emoji" limit:"64 bytes"`
 }
 
-// ReactOK confirms.
+// ReactOK confirms the request.
 type ReactOK struct{}
 
-// Rename gives the client another name. Everybody sees it in the event updated.
+// Rename changes the client's display name. Participants see the change in the updated event.
 type Rename struct {
-	// As in join.
+	// Same rules as in join.
 	Name string `json:"name" limit:"64 characters"`
 }
 
-// RenameOK confirms.
+// RenameOK confirms the request.
 type RenameOK struct{}
 
-// Moderate is for hosts: it does something about a participant, or about everybody else.
+// Moderate applies an action to one participant or to all others. Hosts only.
 type Moderate struct {
 	Action Action `json:"action"`
-	// Whom it is about; left out: everybody but oneself, where the action allows that.
+	// Participant id of the target; if omitted, all other participants, for actions that allow it.
 	Participant string `json:"participant,omitempty" limit:"64 bytes"`
-	// Action mute: the track to mute; left out, every audio track of the participant.
+	// For the action mute: the track to mute; if omitted, all audio tracks of the participant.
 	Track string `json:"track,omitempty" limit:"64 bytes"`
 }
 
-// ModerateOK confirms.
+// ModerateOK confirms the request.
 type ModerateOK struct{}
 
-// Reaction says that somebody shows an emoji. Nobody keeps it.
+// Reaction is a participant's emoji reaction. The server does not store it.
 type Reaction struct {
 	// Participant id.
 	Participant string `json:"participant"`
 	Emoji       string `json:"emoji"`
 }
 
-// RoleChanged says that a host has given the client another role. The others are told by the event updated.
+// RoleChanged reports that a host has changed the client's role. Other participants receive the
+// updated event.
 type RoleChanged struct {
 	Role Role `json:"role"`
-	// In place of that of join.ok, which is void.
+	// A new rejoin token. The previous one is revoked.
 	Pass string `json:"pass"`
 }
 
-// Action says what a host does.
+// Action is a moderation action.
 type Action string
 
-// The actions of a host.
+// The moderation actions.
 const (
-	ActionMute       Action = "mute" // until the owner unmutes it; or everybody
+	ActionMute       Action = "mute" // mute until the owner unmutes; may target all
 	ActionRemove     Action = "remove"
 	ActionMuteData   Action = "mute-data"
 	ActionUnmuteData Action = "unmute-data"
-	ActionStopShare  Action = "stop-share" // ends what is shared of a screen; or of every screen
-	ActionLowerHand  Action = "lower-hand" // or every hand
+	ActionStopShare  Action = "stop-share" // end the screen share; may target all
+	ActionLowerHand  Action = "lower-hand" // may target all
 	ActionSpotlight  Action = "spotlight"
-	ActionUnlight    Action = "unspotlight" // or everybody
-	ActionQuiet      Action = "quiet"       // nothing more of chat and reactions; or of everybody but hosts
-	ActionUnquiet    Action = "unquiet"     // or everybody
+	ActionUnlight    Action = "unspotlight" // end the spotlight; may target all
+	ActionQuiet      Action = "quiet"       // disable chat and reactions; may target all, which exempts hosts
+	ActionUnquiet    Action = "unquiet"     // enable chat and reactions; may target all
 
 	ActionMakeHost        Action = "make-host"
 	ActionMakeParticipant Action = "make-participant"

@@ -2,86 +2,88 @@ package wire
 
 // MeetingRequest is the body of POST /api/v1/meetings.
 type MeetingRequest struct {
-	// Whoever is no host must knock, from the beginning on.
+	// Start with the lobby enabled: everyone except hosts must knock.
 	Lobby bool `json:"lobby,omitempty"`
-	// Not a new room, but that of the account that asks: always the same one.
+	// Return the calling account's personal room, which is always the same, instead of a new room.
 	Personal bool `json:"personal,omitempty"`
-	// The host token is to be good until then, milliseconds since 1970-01-01 UTC; left out: for 30 days.
+	// Keep the host token valid until at least this time, in Unix milliseconds. The default is 30
+	// days.
 	Until int64 `json:"until,omitempty"`
 }
 
-// Meeting is the answer to POST /api/v1/meetings.
+// Meeting is the response to POST /api/v1/meetings.
 type Meeting struct {
-	// The room's id.
+	// Room id.
 	Room string `json:"room"`
-	// The page to send to others.
+	// The meeting link to share with participants.
 	URL string `json:"url"`
-	// Makes its holder a host of the room; keep it secret.
+	// Grants the host role in this room. Keep it secret.
 	HostToken string `json:"hostToken"`
 }
 
 // TokenRequest is the body of POST /api/v1/meetings/{room}/token.
 type TokenRequest struct {
-	// From the meeting: makes the holder of the new token a host.
+	// The meeting's host token. With it, the join token grants the host role.
 	HostToken string `json:"hostToken,omitempty" limit:"2048 bytes"`
-	// With a host token: not a host's, but this one.
+	// Role to grant instead of host. Requires a host token.
 	Role Role `json:"role,omitempty"`
-	// Put into the token: the seat has this name then, whatever join says.
+	// Display name to embed in the token. It overrides the name in join.
 	Name string `json:"name,omitempty" limit:"64 characters"`
-	// With a host token: said of the participant to the programs of everybody in the room.
+	// Application-defined participant metadata, visible to all clients in the room. Requires a host
+	// token.
 	Metadata string `json:"metadata,omitempty" limit:"768 bytes"`
 }
 
-// TokenReply is the answer to POST /api/v1/meetings/{room}/token.
+// TokenReply is the response to POST /api/v1/meetings/{room}/token.
 type TokenReply struct {
-	// For join.
+	// The join token.
 	Token string `json:"token"`
 	Role  Role   `json:"role"`
-	// Milliseconds since 1970-01-01 UTC.
+	// Expiry in Unix milliseconds.
 	ExpiresAt int64 `json:"expiresAt"`
 }
 
 // CodeRequest is the body of POST /api/v1/meetings/{room}/code.
 type CodeRequest struct {
-	// The code is to be good until then, milliseconds since 1970-01-01 UTC; left out: for a day.
+	// Keep the code valid until at least this time, in Unix milliseconds. The default is one day.
 	Until int64 `json:"until,omitempty"`
 }
 
-// CodeReply is the answer to POST /api/v1/meetings/{room}/code.
+// CodeReply is the response to POST /api/v1/meetings/{room}/code.
 type CodeReply struct {
 	// Ten digits, as in "482-913-0564".
 	Code string `json:"code"`
-	// Milliseconds since 1970-01-01 UTC.
+	// Expiry in Unix milliseconds.
 	ExpiresAt int64 `json:"expiresAt"`
 }
 
 // FindRequest is the body of POST /api/v1/codes.
 type FindRequest struct {
-	// As it was typed: spaces and hyphens do not matter.
+	// The meeting code. Spaces and hyphens are ignored.
 	Code string `json:"code" limit:"64 characters"`
 }
 
-// FindReply is the answer to POST /api/v1/codes.
+// FindReply is the response to POST /api/v1/codes.
 type FindReply struct {
-	// The room's id.
+	// Room id.
 	Room string `json:"room"`
 }
 
 // WatchRequest is the body of POST /api/v1/meetings/{room}/watch-token.
 type WatchRequest struct {
-	// From the meeting: only a host lets others watch without a seat.
+	// The meeting's host token. Only hosts may invite viewers.
 	HostToken string `json:"hostToken" limit:"2048 bytes"`
 }
 
-// WatchReply is the answer to POST /api/v1/meetings/{room}/watch-token.
+// WatchReply is the response to POST /api/v1/meetings/{room}/watch-token.
 type WatchReply struct {
-	// For WHEP, and behind the # of a link to the page /watch/{room}.
+	// Bearer token for WHEP, and the URL fragment of a link to /watch/{room}.
 	Token string `json:"token"`
-	// Milliseconds since 1970-01-01 UTC.
+	// Expiry in Unix milliseconds.
 	ExpiresAt int64 `json:"expiresAt"`
 }
 
-// HTTPError is the body of every HTTP answer with a status of 400 and above.
+// HTTPError is the body of every HTTP response with status 400 or above.
 type HTTPError struct {
 	Error Error `json:"error"`
 }

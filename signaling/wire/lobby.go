@@ -1,101 +1,105 @@
 package wire
 
-// Knock asks the hosts of the room that the token names to be let in: what a client does when join is refused with the code lobby. It
-// comes before join, on the same connection or another. Until a host has decided, the client is told nothing of the room.
+// Knock enters the lobby of the token's room. A client sends it when join fails with the code
+// lobby, and sends join again after admission, on the same or another connection. A waiting client
+// receives no information about the meeting.
 type Knock struct {
 	// Protocol version of the client: 1.
 	Version int `json:"version"`
 	// Join token from POST /api/v1/meetings/{room}/token.
 	Token string `json:"token" limit:"2048 bytes"`
-	// Name shown to the hosts; as in join.
+	// Display name shown to the hosts; same rules as in join.
 	Name string `json:"name" limit:"64 characters"`
 }
 
-// KnockOK says that the client waits. The event lobby says how, and what comes of it.
+// KnockOK confirms that the client is in the lobby. The lobby event reports its state and the
+// outcome.
 type KnockOK struct {
-	// Names the waiting client to the hosts.
+	// Knock id, which identifies the waiting client to the hosts.
 	Knock string `json:"knock"`
 }
 
-// Admit is for hosts: it lets those in who wait in the lobby, or sends them away.
+// Admit admits or denies clients that wait in the lobby. Hosts only.
 type Admit struct {
-	// Whom it is about; left out or empty: everybody who waits.
+	// Knock ids; if omitted or empty, all waiting clients.
 	Knocks []string `json:"knocks,omitempty" limit:"64 items"`
-	// Sends them away instead.
+	// Deny them instead of admitting them.
 	Refuse bool `json:"refuse,omitempty"`
 }
 
-// AdmitOK confirms.
+// AdmitOK confirms the request.
 type AdmitOK struct {
-	// Those of the request who do not wait any more.
+	// Knock ids of the request that were no longer in the lobby.
 	Missing []string `json:"missing"`
 }
 
-// SetDoor is for hosts: it says who may come in from now on. Who waits when the lobby is given up is let in.
+// SetDoor sets the room's admission policy. Turning off both lobby and lock admits all waiting
+// clients. Hosts only.
 type SetDoor struct {
 	Door Door `json:"door"`
 }
 
-// SetDoorOK confirms.
+// SetDoorOK confirms the request.
 type SetDoorOK struct{}
 
-// Door says who may come into a room. It does not concern hosts, nor who was in it before and comes back.
+// Door is the admission policy of a room. It does not apply to hosts or to participants with a
+// valid rejoin token.
 type Door struct {
-	// Others knock, and a host lets them in.
+	// New participants must knock and be admitted by a host.
 	Lobby bool `json:"lobby"`
-	// Nobody else comes in, and nobody may knock.
+	// New participants can neither join nor knock.
 	Locked bool `json:"locked"`
 }
 
-// DoorChanged says who may come in from now on.
+// DoorChanged reports a new admission policy.
 type DoorChanged struct {
 	Door Door `json:"door"`
 	// Participant id of the host who changed it.
 	By string `json:"by"`
 }
 
-// Knocker is somebody who waits in the lobby.
+// Knocker is a client that waits in the lobby.
 type Knocker struct {
-	// Names them in admit.
+	// Knock id, for use in admit.
 	Knock string `json:"knock"`
 	Name  string `json:"name"`
-	// Since when, milliseconds since 1970-01-01 UTC.
+	// Time of the knock in Unix milliseconds.
 	Since int64 `json:"since"`
 }
 
-// Knocked tells the hosts that somebody waits to be let in.
+// Knocked notifies the hosts that a client has entered the lobby.
 type Knocked struct {
 	Knocker Knocker `json:"knocker"`
 }
 
-// KnockOver tells the hosts that somebody waits no more.
+// KnockOver notifies the hosts that a client has left the lobby.
 type KnockOver struct {
 	Knock string `json:"knock"`
-	// What has become of it.
+	// The outcome.
 	State LobbyState `json:"state"`
 	// Participant id of the host who decided; "" if none did.
 	By string `json:"by"`
 }
 
-// Lobby tells a client that has knocked how it fares.
+// Lobby reports the state of a knock to the waiting client.
 type Lobby struct {
 	State LobbyState `json:"state"`
-	// Whether a host is there who could let it in.
+	// Whether a host is present to admit the client.
 	Hosted bool `json:"hosted"`
-	// State admitted: for join, together with a join token.
+	// Set in the state admitted: the rejoin token to send in join, together with a join token.
 	Pass string `json:"pass,omitempty"`
 }
 
-// LobbyState says how somebody fares who has knocked.
+// LobbyState is the state of a knock.
 type LobbyState string
 
 // The states of a knock.
 const (
 	LobbyWaiting  LobbyState = "waiting"  // no host has decided yet
-	LobbyAdmitted LobbyState = "admitted" // may join now
-	LobbyRefused  LobbyState = "refused"  // by a host; the socket is closed with code 4003
-	LobbyClosed   LobbyState = "closed"   // the room was closed; the socket too
-	LobbyGone     LobbyState = "gone"     // did not wait any longer; said to hosts only
+	LobbyAdmitted LobbyState = "admitted" // the client may join
+	LobbyRefused  LobbyState = "refused"  // denied by a host; the WebSocket closes with code 4003
+	LobbyClosed   LobbyState = "closed"   // the room was closed; the WebSocket closes too
+	LobbyGone     LobbyState = "gone"     // the client stopped waiting; sent to hosts only
 )
 
 // Values returns the known states.

@@ -1,15 +1,16 @@
 package wire
 
-// SetMetadata is for hosts: it keeps a text with the room that the programs in it read. To Sotto it means nothing.
+// SetMetadata stores application-defined text with the room. The server does not interpret it.
+// Hosts only.
 type SetMetadata struct {
-	// In place of what there was; "" for none.
+	// Replaces the previous metadata; "" clears it.
 	Text string `json:"text" limit:"4096 bytes"`
 }
 
-// SetMetadataOK confirms.
+// SetMetadataOK confirms the request.
 type SetMetadataOK struct{}
 
-// MetadataChanged says what is kept with the room from now on.
+// MetadataChanged reports new room metadata.
 type MetadataChanged struct {
 	Text string `json:"text"`
 	// Participant id of the host who changed it.

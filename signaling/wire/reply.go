@@ -1,128 +1,134 @@
 package wire
 
-// JoinOK gives the client its seat. Events follow from seq 1 on, the first offer among them.
+// JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer.
 type JoinOK struct {
 	// Protocol version of the server.
 	Version int `json:"version"`
-	// Names the session in resume; not secret.
+	// Session id, for resume. It is not secret.
 	Session string `json:"session"`
-	// Secret that resume needs.
+	// Secret that authorizes resume.
 	ResumeToken string `json:"resumeToken"`
 	// The client's own participant id.
 	Participant string `json:"participant"`
 	Role        Role   `json:"role"`
-	// The room's id.
+	// Room id.
 	Room string `json:"room"`
-	// Everybody in the room, the client itself included.
+	// All participants in the room, including the client.
 	Roster []Participant `json:"roster"`
 	Limits Limits        `json:"limits"`
-	// For RTCPeerConnection.
+	// STUN and TURN servers for RTCPeerConnection.
 	ICEServers []ICEServer `json:"iceServers"`
-	// How long the seat is kept after the socket is lost, in milliseconds.
+	// How long the session can be resumed after a disconnect, in milliseconds.
 	ResumeWindowMs int `json:"resumeWindowMs"`
-	// The server pings the socket this often, in milliseconds, and gives it up when the pong is missing for as long.
+	// Interval of the server's WebSocket pings and timeout for the pong, in milliseconds.
 	HeartbeatMs int `json:"heartbeatMs"`
-	// Own tracks, in the order of the publish field of the request.
+	// The client's tracks, in the order of the request's publish field.
 	Tracks []OwnTrack `json:"tracks"`
 	// Whether the meeting is being recorded.
 	Recording RecordingState `json:"recording"`
-	// Whether this server records meetings at all.
+	// Whether recording is enabled on this server.
 	CanRecord bool `json:"canRecord"`
-	// To come back with when the seat was lost; keep it secret. A removal by a host voids it.
+	// Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host
+	// revokes it.
 	Pass string `json:"pass"`
-	// Who else may come in.
+	// The room's admission policy.
 	Door Door `json:"door"`
-	// The breakout rooms that there are. The client begins in the main room, and is moved if it comes back.
+	// The open breakout rooms. The client starts in the main room; a rejoining client is then moved
+	// to its assigned breakout room.
 	Breakouts BreakoutState `json:"breakouts"`
-	// What a host has kept with the room for programs; left out if nothing.
+	// Application-defined room metadata; omitted if empty.
 	Metadata string `json:"metadata,omitempty"`
-	// Who waits in the lobby; for hosts, others are not told.
+	// The clients in the lobby. Empty unless the client is a host.
 	Knocks []Knocker `json:"knocks"`
 }
 
-// ResumeOK gives the client its seat back. Every event after the request's lastSeq follows.
+// ResumeOK confirms a resume. All events after the request's lastSeq follow.
 type ResumeOK struct {
 	Session string `json:"session"`
-	// The newest event's seq; when the client has seen it, it has missed nothing.
+	// The seq of the latest event. The client has caught up once it has received this event.
 	Seq int64 `json:"seq"`
 }
 
-// PublishOK names the new tracks.
+// PublishOK returns the ids of the new tracks.
 type PublishOK struct {
 	// In the order of the request.
 	Tracks []OwnTrack `json:"tracks"`
 }
 
-// OwnTrack says which id a publication got.
+// OwnTrack is the id assigned to a publication.
 type OwnTrack struct {
 	Source Source `json:"source"`
-	// Track id, unique in the room for ever.
+	// Track id, never reused in the room.
 	Track string `json:"track"`
 }
 
-// UnpublishOK confirms.
+// UnpublishOK confirms the request.
 type UnpublishOK struct{}
 
-// SubscribeOK confirms.
+// SubscribeOK confirms the request.
 type SubscribeOK struct {
-	// Tracks of the request that are not, or no longer, in the room; the others are subscribed.
+	// Requested tracks that are not in the room. All other requested tracks are subscribed.
 	Missing []string `json:"missing"`
 }
 
-// UnsubscribeOK confirms.
+// UnsubscribeOK confirms the request.
 type UnsubscribeOK struct{}
 
-// ViewOK confirms.
+// ViewOK confirms the request.
 type ViewOK struct{}
 
-// DataOK confirms: an offer with a section for data channels follows, if there was none.
+// DataOK confirms the request. If there is no m-section for data channels yet, an offer with one
+// follows.
 type DataOK struct{}
 
-// AnswerOK confirms.
+// AnswerOK confirms the request.
 type AnswerOK struct{}
 
-// MuteOK confirms.
+// MuteOK confirms the request.
 type MuteOK struct{}
 
-// RecordStartOK says that the recording has begun. The event recording goes to everybody.
+// RecordStartOK confirms that the recording has started. All participants receive the recording
+// event.
 type RecordStartOK struct{}
 
-// RecordStopOK says that the recording is complete, and on the server's disk.
+// RecordStopOK confirms that the recording is complete and stored on the server.
 type RecordStopOK struct{}
 
-// RestartOK confirms; the offer follows.
+// RestartOK confirms the request. An offer follows.
 type RestartOK struct{}
 
-// LeaveOK confirms; the socket is closed after it.
+// LeaveOK confirms the request. The server then closes the WebSocket.
 type LeaveOK struct{}
 
-// PingOK answers.
+// PingOK is the reply to a ping.
 type PingOK struct{}
 
-// Failure says that a request was refused and nothing was changed by it. A frame whose id cannot be read is answered with re 0.
+// Failure reports that a request was refused and changed nothing. If the request's id cannot be
+// read, re is 0.
 type Failure struct {
 	Error Error `json:"error"`
 }
 
-// Limits are what this server allows a session.
+// Limits are the limits that this server applies to a session.
 type Limits struct {
-	// Of one frame from the client.
+	// Maximum size of a frame from the client.
 	FrameBytes int `json:"frameBytes"`
-	// Of one line of chat.
+	// Maximum size of a chat message.
 	ChatBytes int `json:"chatBytes"`
-	// Of a name, in Unicode code points.
+	// Maximum length of a name, in Unicode code points.
 	NameChars int `json:"nameChars"`
-	// Requests per second that are sustained.
+	// Sustained request rate.
 	RequestsPerSecond int `json:"requestsPerSecond"`
-	// Requests that may come at once.
+	// Maximum burst of requests.
 	RequestBurst int `json:"requestBurst"`
-	// Events that a connection may lag behind; twice as many are kept for resume.
+	// Maximum number of events that a connection may lag behind. Twice as many are retained for
+	// resume.
 	QueuedEvents int `json:"queuedEvents"`
-	// Participants in one room.
+	// Maximum number of participants in a room.
 	Participants int `json:"participants"`
-	// Tracks of one participant.
+	// Maximum number of tracks per participant.
 	Publications int `json:"publications"`
-	// Of one message on a data channel; 0: the client may have none.
+	// Maximum size of a data channel message; 0 if the client may not use data channels.
 	DataBytes int `json:"dataBytes"`
 }
 

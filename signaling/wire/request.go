@@ -1,25 +1,28 @@
 package wire
 
-// Join takes a seat in the room that the token names. It is the first request of a socket, as Resume is.
+// Join joins the room that the token names. The first request on a connection is join, resume or
+// knock.
 type Join struct {
 	// Protocol version of the client: 1.
 	Version int `json:"version"`
 	// Join token from POST /api/v1/meetings/{room}/token.
 	Token string `json:"token" limit:"2048 bytes"`
-	// Name shown to the others; not empty, no control characters.
+	// Display name. Must not be empty or contain control characters.
 	Name string `json:"name" limit:"64 characters"`
-	// From the event lobby, or from an earlier join.ok: whoever shows it was let in before and passes the lobby, with the role of then.
+	// Rejoin token from the lobby event or an earlier join.ok. It skips the lobby and restores the
+	// earlier role.
 	Pass string `json:"pass,omitempty" limit:"2048 bytes"`
-	// What is published at once, so that the first offer has room for it. The sections of the first offer are in this order.
+	// Tracks to publish immediately. The first offer has an m-section for each, in this order.
 	Publish []Publication `json:"publish,omitempty" limit:"8 items"`
-	// Wants data channels: the first offer has a section for them, if the server has any and lets the participant (docs/reference/signaling.md).
+	// Request data channels. The first offer has an m-section for them if the server supports and
+	// permits them.
 	Data bool `json:"data,omitempty"`
-	// Software of the client, such as "web/1"; goes to the server's log only.
+	// Client software and version, such as "web/1", for diagnostics.
 	Client string `json:"client,omitempty" limit:"64 characters"`
 }
 
-// Resume takes the seat of an earlier socket back, within resumeWindowMs of its loss. It also takes the seat from a socket that
-// still lives, which is then closed with code 4001.
+// Resume continues a session on a new connection, within resumeWindowMs of the disconnect. If the
+// previous connection is still open, the server closes it with code 4001.
 type Resume struct {
 	// Protocol version of the client: 1.
 	Version int `json:"version"`
@@ -27,107 +30,117 @@ type Resume struct {
 	Session string `json:"session" limit:"64 bytes"`
 	// From join.ok.
 	ResumeToken string `json:"resumeToken" limit:"128 bytes"`
-	// The seq of the last event that the client has seen; 0 if none.
+	// The seq of the last event that the client received; 0 if none.
 	LastSeq int64 `json:"lastSeq"`
 }
 
-// Publish announces new tracks. An offer with a section for each follows.
+// Publish announces new tracks. An offer with an m-section for each follows.
 type Publish struct {
-	// What to publish, one to eight.
+	// The tracks to publish; at least one.
 	Publications []Publication `json:"publications" limit:"8 items"`
 }
 
 // Publication is one track that a client wants to send.
 type Publication struct {
 	Source Source `json:"source"`
-	// Preferred codec: "opus" for sound; "vp8", "vp9", "h264" or "av1" for pictures. Left out, the server chooses.
+	// Preferred codec: "opus" for audio; "vp8", "vp9", "h264" or "av1" for video. If omitted, the
+	// server chooses.
 	Codec string `json:"codec,omitempty" limit:"16 characters"`
-	// Send three resolutions at once; pictures only.
+	// Send three simulcast layers. Video only.
 	Simulcast bool `json:"simulcast,omitempty"`
 	// Start muted.
 	Muted bool `json:"muted,omitempty"`
-	// Encrypted end to end: sound is then not asked for with redundancy, which the server would have to take off for some, and
-	// recordings keep it as it came.
+	// The track is end-to-end encrypted. The server then does not negotiate RED for audio, which it
+	// would have to strip for some subscribers, and recordings store the payload unchanged.
 	Encrypted bool `json:"encrypted,omitempty"`
 }
 
-// Unpublish ends own tracks. Their sections become free for later publications.
+// Unpublish ends tracks of the client. Their m-sections are reused for later publications.
 type Unpublish struct {
-	// Own tracks.
+	// Ids of the client's tracks.
 	Tracks []string `json:"tracks" limit:"64 items"`
 }
 
-// Subscribe asks for tracks of others. Tracks already subscribed stay as they are. A slots event says where they play.
+// Subscribe subscribes to tracks of other participants. Existing subscriptions are unchanged. A
+// slots event reports which m-sections carry the tracks.
 type Subscribe struct {
-	// Tracks of others.
+	// Track ids.
 	Tracks []string `json:"tracks" limit:"64 items"`
 }
 
-// Unsubscribe gives tracks of others up. Unknown tracks are ignored.
+// Unsubscribe ends subscriptions. Unknown tracks are ignored.
 type Unsubscribe struct {
-	// Tracks of others.
+	// Track ids.
 	Tracks []string `json:"tracks" limit:"64 items"`
 }
 
-// View says how the client shows tracks of others, so that no more of them is sent than can be seen. Tracks that are not named stay as
-// they were; one that was never named counts as shown large. Unknown tracks are ignored.
+// View reports the size at which the client renders subscribed tracks, so that the server sends no
+// higher resolution than needed. Tracks that are not listed keep their setting; the default is full
+// size. Unknown tracks are ignored.
 type View struct {
-	// Tracks of others that are shown differently from before.
+	// The tracks whose rendering has changed.
 	Views []TrackView `json:"views" limit:"64 items"`
-	// Most pictures wanted at a time; left out, as before. The server has a bound of its own, and chooses.
+	// Maximum number of video tracks to receive at once; unchanged if omitted. The server also
+	// applies its own limit, and selects the tracks.
 	Videos int `json:"videos,omitempty"`
 }
 
-// Data asks for data channels later than at the join: the next offer has a section for them (docs/reference/signaling.md). Who has some keeps them.
+// Data requests data channels after the join. The next offer has an m-section for them. Existing
+// channels are unaffected.
 type Data struct{}
 
-// TrackView says how a track is shown.
+// TrackView describes how the client renders a track.
 type TrackView struct {
-	// A track of somebody else.
+	// Id of another participant's track.
 	Track string `json:"track"`
-	// Width in pixels of the screen, at most 16384; 0: it cannot be seen, and its pictures are not sent.
+	// Width in physical pixels, at most 16384. With 0 the track is hidden and its video is not
+	// sent.
 	Width int `json:"width"`
-	// Height in pixels of the screen, at most 16384.
+	// Height in physical pixels, at most 16384.
 	Height int `json:"height"`
-	// It is to be seen well before others are.
+	// Give this track priority over others.
 	Pinned bool `json:"pinned,omitempty"`
 }
 
-// Answer answers an offer. One offer is outstanding at a time, and the client never offers by itself.
+// Answer is the SDP answer to an offer. Only the server offers, and only one offer is outstanding
+// at a time.
 type Answer struct {
-	// The number of the offer.
+	// The version of the offer, from its number field.
 	Number int `json:"number"`
-	// The answer that setLocalDescription took; candidates need not be in it.
+	// The SDP passed to setLocalDescription. It need not contain candidates.
 	SDP string `json:"sdp" limit:"65536 bytes"`
 }
 
-// Mute mutes or unmutes an own track. The server stops forwarding at once; no offer is needed.
+// Mute mutes or unmutes one of the client's tracks. It takes effect immediately, without
+// renegotiation.
 type Mute struct {
-	// An own track.
+	// Id of one of the client's tracks.
 	Track string `json:"track" limit:"64 bytes"`
-	// The state wanted.
+	// The desired state.
 	Muted bool `json:"muted"`
 }
 
-// RecordStart is for hosts: the server records the meeting from now on, and tells everybody by the event recording.
+// RecordStart starts recording the meeting. All participants receive the recording event. Hosts
+// only.
 type RecordStart struct{}
 
-// RecordStop is for hosts: it ends the recording.
+// RecordStop stops the recording. Hosts only.
 type RecordStop struct{}
 
-// Restart says that the client's network has changed. An offer with new ICE credentials follows.
+// Restart requests an ICE restart, for example after a network change. An offer with new ICE
+// credentials follows.
 type Restart struct{}
 
-// Leave gives the seat up at once. The server closes the socket with code 1000 after its reply.
+// Leave ends the session immediately. The server replies and closes the WebSocket with code 1000.
 type Leave struct{}
 
-// Ping asks whether the server is still there; browsers cannot send WebSocket pings.
+// Ping checks that the server is reachable. It exists because browsers cannot send WebSocket pings.
 type Ping struct {
-	// The seq of the last event that the client has seen: the server may forget everything up to it.
+	// The seq of the last event that the client received. The server may discard events up to it.
 	LastSeq int64 `json:"lastSeq,omitempty"`
 }
 
-// Source says what a track shows.
+// Source identifies what a track captures.
 type Source string
 
 // The sources.

@@ -85,7 +85,7 @@ func (h *Handler) findRoom(w http.ResponseWriter, r *http.Request) {
 	from := network.Of(r.RemoteAddr)
 	if wait, ok := h.guesses.allowed(from, time.Now()); !ok {
 		refuse(w, http.StatusTooManyRequests, &wire.Error{
-			Code: wire.RateLimited, Message: "too many wrong codes", Hint: "wait, or use the link", RetryAfterMs: int(wait / time.Millisecond),
+			Code: wire.RateLimited, Message: "too many invalid meeting codes", Hint: "try again later, or use the meeting link", RetryAfterMs: int(wait / time.Millisecond),
 		})
 		return
 	}

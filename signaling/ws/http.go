@@ -82,20 +82,20 @@ func wrongMethod(takes string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", takes) // RFC 9110 §15.5.6
 		refuse(w, http.StatusMethodNotAllowed, &wire.Error{
-			Code: wire.BadRequest, Message: "the method " + r.Method + " is not for this path", Hint: "it takes " + takes,
+			Code: wire.BadRequest, Message: "the method " + r.Method + " is not allowed for this path", Hint: "use " + takes,
 		})
 	}
 }
 
 func notFound(w http.ResponseWriter, _ *http.Request) {
-	refuse(w, http.StatusNotFound, &wire.Error{Code: wire.NotFound, Message: "there is nothing at this path"})
+	refuse(w, http.StatusNotFound, &wire.Error{Code: wire.NotFound, Message: "path not found"})
 }
 
 // body reads the JSON body of a call from a page that may make it. An empty one stands for {}.
 func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 	if !frontend.SameOrigin(r, h.cfg.Origins) {
 		refuse(w, http.StatusForbidden, &wire.Error{
-			Code: wire.Forbidden, Message: "a page of another site may not call", Hint: "add its host to the allowed origins of this server",
+			Code: wire.Forbidden, Message: "cross-origin request refused", Hint: "add the origin to this server's allowed origins",
 		})
 		return false
 	}
@@ -104,7 +104,7 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 	switch {
 	case errors.As(err, &large):
 		refuse(w, http.StatusRequestEntityTooLarge, &wire.Error{
-			Code: wire.TooLarge, Message: "the body has more than " + strconv.Itoa(maxBody) + " bytes",
+			Code: wire.TooLarge, Message: "the body exceeds " + strconv.Itoa(maxBody) + " bytes",
 		})
 		return false
 	case err != nil:
@@ -130,7 +130,7 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 func refuse(w http.ResponseWriter, status int, err error) {
 	var e *wire.Error
 	if !errors.As(err, &e) {
-		e = &wire.Error{Code: wire.Internal, Message: "the server failed", Hint: "its log says more"}
+		e = &wire.Error{Code: wire.Internal, Message: "internal server error", Hint: "see the server log"}
 	}
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="sotto"`) // RFC 9110 §11.6.1

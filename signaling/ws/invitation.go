@@ -54,7 +54,7 @@ func appointment(q url.Values) (e ical.Event, refusal *wire.Error) {
 	}
 	var err error
 	if e.Start, err = time.Parse(time.RFC3339, q.Get("at")); err != nil || e.Start.Year() < 2000 || e.Start.Year() > 2200 {
-		return bad("parameter at: want a time", "as in 2026-12-20T19:30:00+09:00")
+		return bad("parameter at: want an RFC 3339 time", "for example 2026-12-20T19:30:00+09:00")
 	}
 	minutes := defaultMinutes
 	if text := q.Get("for"); text != "" {

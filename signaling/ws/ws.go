@@ -1,10 +1,14 @@
-// Package ws is the front door of the signaling for browsers and SDKs: the WebSocket at /ws and the two HTTP calls before it
-// (docs/reference/signaling.md).
+// Package ws is the signaling frontend for browsers and SDKs: the WebSocket at /ws and the HTTP
+// calls under /api/v1 that precede it (docs/reference/signaling.md).
 //
-// It owns the sockets: it checks where they come from, reads frames with a bound, writes with a time limit, finds dead ones by
-// WebSocket pings, and closes them with the code that package signaling names. It promises that a connection is disconnected from
-// the Service, whose Close waits for that, only when nothing of it runs any more; and that one on which nothing happens costs one
-// goroutine, which reads. What frames mean it does not know.
+// It checks the origin, limits the size of frames, applies write timeouts, detects dead connections
+// with WebSocket pings, and closes a connection with the code that package signaling specifies. It
+// does not interpret frames.
+//
+// Guarantees:
+//   - A connection is disconnected from the Service only after its goroutines have stopped, and
+//     Service.Close waits for that.
+//   - An idle connection costs one goroutine.
 package ws
 
 import (
@@ -91,13 +95,13 @@ const readLimit = 4 * wire.MaxFrameBytes
 func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
 	if !frontend.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
 		refuse(w, http.StatusForbidden, &wire.Error{
-			Code: wire.Forbidden, Message: "a page of another site may not connect", Hint: "add its origin to server.embedders in the configuration of this server",
+			Code: wire.Forbidden, Message: "cross-origin connection refused", Hint: "add the origin to server.embedders in the server's configuration",
 		})
 		return
 	}
 	if !offers(r, wire.Subprotocol) {
 		refuse(w, http.StatusBadRequest, &wire.Error{
-			Code: wire.UnsupportedVersion, Message: "the subprotocol " + wire.Subprotocol + " is not offered", Hint: "name it in the WebSocket handshake",
+			Code: wire.UnsupportedVersion, Message: "the subprotocol " + wire.Subprotocol + " was not requested", Hint: "request it in the WebSocket handshake",
 		})
 		return
 	}

@@ -19,17 +19,17 @@ export const limits = {
 export const closeCodes = {
   /** after leave */
   normal: 1000,
-  /** the server stops; see the closing event before it */
+  /** the server is shutting down; preceded by the closing event */
   goingAway: 1001,
-  /** too many malformed or refused requests, or no join in time */
+  /** too many malformed or refused requests, or the join timed out */
   violation: 1008,
-  /** a frame far above the limit */
+  /** a frame far exceeded the size limit */
   tooBig: 1009,
-  /** another socket resumed this session; do not reconnect */
+  /** another connection resumed this session; do not reconnect */
   takenOver: 4001,
   /** the client read too slowly; resume */
   slow: 4002,
-  /** removed by a host, or the room was closed; see the removed event before it */
+  /** removed by a host, or the room was closed; preceded by the removed event */
   removed: 4003,
   /** the session ended on the server; join again */
   expired: 4004,
@@ -37,31 +37,25 @@ export const closeCodes = {
 
 // Requests, sent with an id by the client.
 
-/** JoinRequest takes a seat in the room that the token names. It is the first request of a socket, as Resume is. */
+/** JoinRequest joins the room that the token names. The first request on a connection is join, resume or knock. */
 export interface JoinRequest {
   type: "join";
   /** Protocol version of the client: 1. */
   version: number;
   /** Join token from POST /api/v1/meetings/{room}/token. At most 2048 bytes. */
   token: string;
-  /** Name shown to the others; not empty, no control characters. At most 64 characters. */
+  /** Display name. Must not be empty or contain control characters. At most 64 characters. */
   name: string;
   /**
-   * From the event lobby, or from an earlier join.ok: whoever shows it was let in before and passes the lobby, with the
-   * role of then. At most 2048 bytes.
+   * Rejoin token from the lobby event or an earlier join.ok. It skips the lobby and restores the earlier role. At most
+   * 2048 bytes.
    */
   pass?: string;
-  /**
-   * What is published at once, so that the first offer has room for it. The sections of the first offer are in this
-   * order. At most 8 items.
-   */
+  /** Tracks to publish immediately. The first offer has an m-section for each, in this order. At most 8 items. */
   publish?: Publication[];
-  /**
-   * Wants data channels: the first offer has a section for them, if the server has any and lets the participant
-   * (docs/reference/signaling.md).
-   */
+  /** Request data channels. The first offer has an m-section for them if the server supports and permits them. */
   data?: boolean;
-  /** Software of the client, such as "web/1"; goes to the server's log only. At most 64 characters. */
+  /** Client software and version, such as "web/1", for diagnostics. At most 64 characters. */
   client?: string;
 }
 
@@ -69,22 +63,22 @@ export interface JoinRequest {
 export interface Publication {
   source: Source;
   /**
-   * Preferred codec: "opus" for sound; "vp8", "vp9", "h264" or "av1" for pictures. Left out, the server chooses. At
-   * most 16 characters.
+   * Preferred codec: "opus" for audio; "vp8", "vp9", "h264" or "av1" for video. If omitted, the server chooses. At most
+   * 16 characters.
    */
   codec?: string;
-  /** Send three resolutions at once; pictures only. */
+  /** Send three simulcast layers. Video only. */
   simulcast?: boolean;
   /** Start muted. */
   muted?: boolean;
   /**
-   * Encrypted end to end: sound is then not asked for with redundancy, which the server would have to take off for
-   * some, and recordings keep it as it came.
+   * The track is end-to-end encrypted. The server then does not negotiate RED for audio, which it would have to strip
+   * for some subscribers, and recordings store the payload unchanged.
    */
   encrypted?: boolean;
 }
 
-/** Source says what a track shows. */
+/** Source identifies what a track captures. */
 export type Source =
   | "microphone"
   | "camera"
@@ -92,8 +86,8 @@ export type Source =
   | "screen-audio";
 
 /**
- * ResumeRequest takes the seat of an earlier socket back, within resumeWindowMs of its loss. It also takes the seat
- * from a socket that still lives, which is then closed with code 4001.
+ * ResumeRequest continues a session on a new connection, within resumeWindowMs of the disconnect. If the previous
+ * connection is still open, the server closes it with code 4001.
  */
 export interface ResumeRequest {
   type: "resume";
@@ -103,14 +97,14 @@ export interface ResumeRequest {
   session: string;
   /** From join.ok. At most 128 bytes. */
   resumeToken: string;
-  /** The seq of the last event that the client has seen; 0 if none. */
+  /** The seq of the last event that the client received; 0 if none. */
   lastSeq: number;
 }
 
 /**
- * KnockRequest asks the hosts of the room that the token names to be let in: what a client does when join is refused
- * with the code lobby. It comes before join, on the same connection or another. Until a host has decided, the client is
- * told nothing of the room.
+ * KnockRequest enters the lobby of the token's room. A client sends it when join fails with the code lobby, and sends
+ * join again after admission, on the same or another connection. A waiting client receives no information about the
+ * meeting.
  */
 export interface KnockRequest {
   type: "knock";
@@ -118,102 +112,106 @@ export interface KnockRequest {
   version: number;
   /** Join token from POST /api/v1/meetings/{room}/token. At most 2048 bytes. */
   token: string;
-  /** Name shown to the hosts; as in join. At most 64 characters. */
+  /** Display name shown to the hosts; same rules as in join. At most 64 characters. */
   name: string;
 }
 
-/** PublishRequest announces new tracks. An offer with a section for each follows. */
+/** PublishRequest announces new tracks. An offer with an m-section for each follows. */
 export interface PublishRequest {
   type: "publish";
-  /** What to publish, one to eight. At most 8 items. */
+  /** The tracks to publish; at least one. At most 8 items. */
   publications: Publication[];
 }
 
-/** UnpublishRequest ends own tracks. Their sections become free for later publications. */
+/** UnpublishRequest ends tracks of the client. Their m-sections are reused for later publications. */
 export interface UnpublishRequest {
   type: "unpublish";
-  /** Own tracks. At most 64 items. */
+  /** Ids of the client's tracks. At most 64 items. */
   tracks: string[];
 }
 
 /**
- * SubscribeRequest asks for tracks of others. Tracks already subscribed stay as they are. A slots event says where they
- * play.
+ * SubscribeRequest subscribes to tracks of other participants. Existing subscriptions are unchanged. A slots event
+ * reports which m-sections carry the tracks.
  */
 export interface SubscribeRequest {
   type: "subscribe";
-  /** Tracks of others. At most 64 items. */
+  /** Track ids. At most 64 items. */
   tracks: string[];
 }
 
-/** UnsubscribeRequest gives tracks of others up. Unknown tracks are ignored. */
+/** UnsubscribeRequest ends subscriptions. Unknown tracks are ignored. */
 export interface UnsubscribeRequest {
   type: "unsubscribe";
-  /** Tracks of others. At most 64 items. */
+  /** Track ids. At most 64 items. */
   tracks: string[];
 }
 
 /**
- * ViewRequest says how the client shows tracks of others, so that no more of them is sent than can be seen. Tracks that
- * are not named stay as they were; one that was never named counts as shown large. Unknown tracks are ignored.
+ * ViewRequest reports the size at which the client renders subscribed tracks, so that the server sends no higher
+ * resolution than needed. Tracks that are not listed keep their setting; the default is full size. Unknown tracks are
+ * ignored.
  */
 export interface ViewRequest {
   type: "view";
-  /** Tracks of others that are shown differently from before. At most 64 items. */
+  /** The tracks whose rendering has changed. At most 64 items. */
   views: TrackView[];
-  /** Most pictures wanted at a time; left out, as before. The server has a bound of its own, and chooses. */
+  /**
+   * Maximum number of video tracks to receive at once; unchanged if omitted. The server also applies its own limit, and
+   * selects the tracks.
+   */
   videos?: number;
 }
 
-/** TrackView says how a track is shown. */
+/** TrackView describes how the client renders a track. */
 export interface TrackView {
-  /** A track of somebody else. */
+  /** Id of another participant's track. */
   track: string;
-  /** Width in pixels of the screen, at most 16384; 0: it cannot be seen, and its pictures are not sent. */
+  /** Width in physical pixels, at most 16384. With 0 the track is hidden and its video is not sent. */
   width: number;
-  /** Height in pixels of the screen, at most 16384. */
+  /** Height in physical pixels, at most 16384. */
   height: number;
-  /** It is to be seen well before others are. */
+  /** Give this track priority over others. */
   pinned?: boolean;
 }
 
 /**
- * DataRequest asks for data channels later than at the join: the next offer has a section for them
- * (docs/reference/signaling.md). Who has some keeps them.
+ * DataRequest requests data channels after the join. The next offer has an m-section for them. Existing channels are
+ * unaffected.
  */
 export interface DataRequest {
   type: "data";
 }
 
-/** AnswerRequest answers an offer. One offer is outstanding at a time, and the client never offers by itself. */
+/** AnswerRequest is the SDP answer to an offer. Only the server offers, and only one offer is outstanding at a time. */
 export interface AnswerRequest {
   type: "answer";
-  /** The number of the offer. */
+  /** The version of the offer, from its number field. */
   number: number;
-  /** The answer that setLocalDescription took; candidates need not be in it. At most 65536 bytes. */
+  /** The SDP passed to setLocalDescription. It need not contain candidates. At most 65536 bytes. */
   sdp: string;
 }
 
-/** MuteRequest mutes or unmutes an own track. The server stops forwarding at once; no offer is needed. */
+/** MuteRequest mutes or unmutes one of the client's tracks. It takes effect immediately, without renegotiation. */
 export interface MuteRequest {
   type: "mute";
-  /** An own track. At most 64 bytes. */
+  /** Id of one of the client's tracks. At most 64 bytes. */
   track: string;
-  /** The state wanted. */
+  /** The desired state. */
   muted: boolean;
 }
 
-/** ModerateRequest is for hosts: it does something about a participant, or about everybody else. */
+/** ModerateRequest applies an action to one participant or to all others. Hosts only. */
 export interface ModerateRequest {
   type: "moderate";
   action: Action;
-  /** Whom it is about; left out: everybody but oneself, where the action allows that. At most 64 bytes. */
+  /** Participant id of the target; if omitted, all other participants, for actions that allow it. At most 64 bytes. */
   participant?: string;
-  /** Action mute: the track to mute; left out, every audio track of the participant. At most 64 bytes. */
+  /** For the action mute: the track to mute; if omitted, all audio tracks of the participant. At most 64 bytes. */
   track?: string;
 }
 
-/** Action says what a host does. */
+/** Action is a moderation action. */
 export type Action =
   | "mute"
   | "remove"
@@ -229,281 +227,284 @@ export type Action =
   | "make-participant"
   | "make-captioner";
 
-/** AdmitRequest is for hosts: it lets those in who wait in the lobby, or sends them away. */
+/** AdmitRequest admits or denies clients that wait in the lobby. Hosts only. */
 export interface AdmitRequest {
   type: "admit";
-  /** Whom it is about; left out or empty: everybody who waits. At most 64 items. */
+  /** Knock ids; if omitted or empty, all waiting clients. At most 64 items. */
   knocks?: string[];
-  /** Sends them away instead. */
+  /** Deny them instead of admitting them. */
   refuse?: boolean;
 }
 
-/** SetDoorRequest is for hosts: it says who may come in from now on. Who waits when the lobby is given up is let in. */
+/**
+ * SetDoorRequest sets the room's admission policy. Turning off both lobby and lock admits all waiting clients. Hosts
+ * only.
+ */
 export interface SetDoorRequest {
   type: "door";
   door: Door;
 }
 
-/** Door says who may come into a room. It does not concern hosts, nor who was in it before and comes back. */
+/** Door is the admission policy of a room. It does not apply to hosts or to participants with a valid rejoin token. */
 export interface Door {
-  /** Others knock, and a host lets them in. */
+  /** New participants must knock and be admitted by a host. */
   lobby: boolean;
-  /** Nobody else comes in, and nobody may knock. */
+  /** New participants can neither join nor knock. */
   locked: boolean;
 }
 
-/**
- * SetMetadataRequest is for hosts: it keeps a text with the room that the programs in it read. To Sotto it means
- * nothing.
- */
+/** SetMetadataRequest stores application-defined text with the room. The server does not interpret it. Hosts only. */
 export interface SetMetadataRequest {
   type: "metadata";
-  /** In place of what there was; "" for none. At most 4096 bytes. */
+  /** Replaces the previous metadata; "" clears it. At most 4096 bytes. */
   text: string;
 }
 
 /**
- * BreakoutOpenRequest is for hosts: it makes rooms beside the main one, and has people go there at once. Who is in none
- * of them stays.
+ * BreakoutOpenRequest opens breakout rooms and moves the listed participants immediately. All others stay in the main
+ * room. Hosts only.
  */
 export interface BreakoutOpenRequest {
   type: "breakout.open";
-  /** One to fifty. At most 50 items. */
+  /** The breakout rooms to open; at least one. At most 50 items. */
   rooms: BreakoutPlan[];
-  /** When everybody is called back, in seconds from now, at most a day; left out: when a host does it. */
+  /** Seconds until the breakout rooms close, at most one day. If omitted, they stay open until a host closes them. */
   seconds?: number;
 }
 
-/** BreakoutPlan is a breakout room to be made. */
+/** BreakoutPlan describes a breakout room to open. */
 export interface BreakoutPlan {
-  /** As that of a participant. At most 64 characters. */
+  /** Same rules as for a participant's name. At most 64 characters. */
   name: string;
-  /** Participant ids of those who go there. More can be moved there later. At most 64 items. */
+  /** Ids of the participants to move there. More can be moved later. At most 64 items. */
   participants: string[];
 }
 
-/** BreakoutCloseRequest is for hosts: it calls everybody back and ends the breakout rooms. */
+/** BreakoutCloseRequest closes the breakout rooms and returns all participants to the main room. Hosts only. */
 export interface BreakoutCloseRequest {
   type: "breakout.close";
-  /** When, in seconds from now, at most a day; left out: at once. */
+  /** Delay in seconds, at most one day. If omitted, the rooms close immediately. */
   seconds?: number;
 }
 
 /**
- * BreakoutMoveRequest has somebody go to another room. Hosts move anybody to anywhere, others go to the main room and
- * back to where a host has sent them.
+ * BreakoutMoveRequest moves a participant to a breakout room or to the main room. Hosts may move anyone to any room.
+ * Other participants may move only themselves, between the main room and their assigned breakout room.
  */
 export interface BreakoutMoveRequest {
   type: "breakout.move";
-  /** Who; left out: the client itself. At most 64 bytes. */
+  /** Participant id; if omitted, the client itself. At most 64 bytes. */
   participant?: string;
-  /** Id of the breakout room; left out: the main room. At most 64 bytes. */
+  /** Breakout room id; if omitted, the main room. At most 64 bytes. */
   room?: string;
 }
 
-/**
- * RecordStartRequest is for hosts: the server records the meeting from now on, and tells everybody by the event
- * recording.
- */
+/** RecordStartRequest starts recording the meeting. All participants receive the recording event. Hosts only. */
 export interface RecordStartRequest {
   type: "record.start";
 }
 
-/** RecordStopRequest is for hosts: it ends the recording. */
+/** RecordStopRequest stops the recording. Hosts only. */
 export interface RecordStopRequest {
   type: "record.stop";
 }
 
-/** ChatRequest sends a line of text to everybody in the room; in a breakout room, to those who are in it. */
+/** ChatRequest sends a chat message to all participants in the sender's room or breakout room. */
 export interface ChatRequest {
   type: "chat";
-  /** The text: something that can be seen, no control characters but line breaks and tabs. At most 2048 bytes. */
+  /** Must contain a visible character, and no control characters except line breaks and tabs. At most 2048 bytes. */
   text: string;
-  /** To all breakout rooms, and the main one; for hosts. */
+  /** Send to the main room and all breakout rooms. Hosts only. */
   everywhere?: boolean;
 }
 
-/** ChatEditRequest changes an own line. */
+/** ChatEditRequest replaces the text of one of the client's own messages. */
 export interface ChatEditRequest {
   type: "chat.edit";
-  /** Id of the line. At most 64 bytes. */
+  /** Message id. At most 64 bytes. */
   line: string;
-  /** What it is to say from now on; as in chat. At most 2048 bytes. */
+  /** The new text; same rules as in chat. At most 2048 bytes. */
   text: string;
 }
 
-/** ChatDeleteRequest takes an own line away; hosts may take any away. */
+/** ChatDeleteRequest deletes one of the client's own messages. Hosts may delete any message. */
 export interface ChatDeleteRequest {
   type: "chat.delete";
-  /** Id of the line. At most 64 bytes. */
+  /** Message id. At most 64 bytes. */
   line: string;
 }
 
-/** HistoryRequest asks for the lines of chat that the server still has, those from before the client came included. */
+/** HistoryRequest requests the chat messages that the server retains, including those sent before the client joined. */
 export interface HistoryRequest {
   type: "history";
 }
 
-/** HandRequest raises or lowers the client's own hand. Everybody sees it in the event updated. */
+/** HandRequest raises or lowers the client's hand. Participants see the change in the updated event. */
 export interface HandRequest {
   type: "hand";
-  /** The state wanted. */
+  /** The desired state. */
   raised: boolean;
 }
 
-/** ReactRequest shows everybody an emoji for a moment. */
+/** ReactRequest sends an emoji reaction to the participants. */
 export interface ReactRequest {
   type: "react";
-  /** One emoji, and nothing else. At most 64 bytes. */
+  /** Exactly one emoji. At most 64 bytes. */
   emoji: string;
 }
 
-/** RenameRequest gives the client another name. Everybody sees it in the event updated. */
+/** RenameRequest changes the client's display name. Participants see the change in the updated event. */
 export interface RenameRequest {
   type: "rename";
-  /** As in join. At most 64 characters. */
+  /** Same rules as in join. At most 64 characters. */
   name: string;
 }
 
-/** CaptionRequest is for captioners: it says, in writing, what somebody says. */
+/** CaptionRequest sends the text of a live caption. Captioners only. */
 export interface CaptionRequest {
   type: "caption";
-  /** Participant id of who speaks; left out: that is not known. At most 64 bytes. */
+  /** Participant id of the speaker; omitted if unknown. At most 64 bytes. */
   speaker?: string;
   /** Language tag (RFC 5646), such as "en" or "ja". At most 35 bytes. */
   language: string;
   /**
-   * Names the passage: the captioner's choice. A later text of the same passage and language stands in place of the
-   * earlier one. At most 64 bytes.
+   * Passage id, chosen by the captioner. A later text with the same passage and language replaces the earlier one. At
+   * most 64 bytes.
    */
   passage: string;
-  /** All of the passage so far; as in chat. At most 2048 bytes. */
+  /** The whole passage so far; same rules as in chat. At most 2048 bytes. */
   text: string;
-  /** No other text of the passage follows. */
+  /** Whether this is the last text of the passage. */
   final?: boolean;
 }
 
-/** CaptionsRequest asks for captions, or for no more of them. */
+/** CaptionsRequest turns the delivery of captions on or off. */
 export interface CaptionsRequest {
   type: "captions";
-  /** The language wanted; left out: no captions. At most 35 bytes. */
+  /** Language tag of the captions to receive; omit it to turn captions off. At most 35 bytes. */
   language?: string;
 }
 
-/** RestartRequest says that the client's network has changed. An offer with new ICE credentials follows. */
+/**
+ * RestartRequest requests an ICE restart, for example after a network change. An offer with new ICE credentials
+ * follows.
+ */
 export interface RestartRequest {
   type: "restart";
 }
 
-/** LeaveRequest gives the seat up at once. The server closes the socket with code 1000 after its reply. */
+/** LeaveRequest ends the session immediately. The server replies and closes the WebSocket with code 1000. */
 export interface LeaveRequest {
   type: "leave";
 }
 
-/** PingRequest asks whether the server is still there; browsers cannot send WebSocket pings. */
+/** PingRequest checks that the server is reachable. It exists because browsers cannot send WebSocket pings. */
 export interface PingRequest {
   type: "ping";
-  /** The seq of the last event that the client has seen: the server may forget everything up to it. */
+  /** The seq of the last event that the client received. The server may discard events up to it. */
   lastSeq?: number;
 }
 
 // Replies, sent by the server with the id of their request in re.
 
-/** JoinOK gives the client its seat. Events follow from seq 1 on, the first offer among them. */
+/** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
 export interface JoinOK {
   type: "join.ok";
   /** Protocol version of the server. */
   version: number;
-  /** Names the session in resume; not secret. */
+  /** Session id, for resume. It is not secret. */
   session: string;
-  /** Secret that resume needs. */
+  /** Secret that authorizes resume. */
   resumeToken: string;
   /** The client's own participant id. */
   participant: string;
   role: Role;
-  /** The room's id. */
+  /** Room id. */
   room: string;
-  /** Everybody in the room, the client itself included. */
+  /** All participants in the room, including the client. */
   roster: Participant[];
   limits: Limits;
-  /** For RTCPeerConnection. */
+  /** STUN and TURN servers for RTCPeerConnection. */
   iceServers: ICEServer[];
-  /** How long the seat is kept after the socket is lost, in milliseconds. */
+  /** How long the session can be resumed after a disconnect, in milliseconds. */
   resumeWindowMs: number;
-  /** The server pings the socket this often, in milliseconds, and gives it up when the pong is missing for as long. */
+  /** Interval of the server's WebSocket pings and timeout for the pong, in milliseconds. */
   heartbeatMs: number;
-  /** Own tracks, in the order of the publish field of the request. */
+  /** The client's tracks, in the order of the request's publish field. */
   tracks: OwnTrack[];
   /** Whether the meeting is being recorded. */
   recording: RecordingState;
-  /** Whether this server records meetings at all. */
+  /** Whether recording is enabled on this server. */
   canRecord: boolean;
-  /** To come back with when the seat was lost; keep it secret. A removal by a host voids it. */
+  /** Rejoin token, for a new join after the session has ended. Keep it secret. Removal by a host revokes it. */
   pass: string;
-  /** Who else may come in. */
+  /** The room's admission policy. */
   door: Door;
-  /** The breakout rooms that there are. The client begins in the main room, and is moved if it comes back. */
+  /**
+   * The open breakout rooms. The client starts in the main room; a rejoining client is then moved to its assigned
+   * breakout room.
+   */
   breakouts: BreakoutState;
-  /** What a host has kept with the room for programs; left out if nothing. */
+  /** Application-defined room metadata; omitted if empty. */
   metadata?: string;
-  /** Who waits in the lobby; for hosts, others are not told. */
+  /** The clients in the lobby. Empty unless the client is a host. */
   knocks: Knocker[];
 }
 
-/** Role says what a participant may do. */
+/** Role determines a participant's permissions. */
 export type Role =
   | "host"
   | "participant"
   | "captioner";
 
-/** Participant is one member of a room. */
+/** Participant is one entry in a room's roster. */
 export interface Participant {
   id: string;
   name: string;
   role: Role;
   tracks: Track[];
-  /** False while the socket is lost and the seat is kept. */
+  /** False while the participant is disconnected and the session can still be resumed. */
   connected: boolean;
-  /** Nobody's: the seat stands for the viewers of the broadcast, and is there as long as there are some. */
+  /** Whether this entry represents the viewers of the broadcast. It exists while there are viewers. */
   broadcast?: boolean;
-  /** Whether the participant has data channels; left out if not. */
+  /** State of the participant's data channels; omitted if there are none. */
   data?: DataState;
   /**
-   * When the hand was raised, milliseconds since 1970-01-01 UTC, no two alike: the order of speaking. Left out while it
-   * is down.
+   * Time at which the hand was raised, in Unix milliseconds; omitted while it is down. Values are unique and give the
+   * speaking order.
    */
   hand?: number;
-  /** A host wants everybody to see this participant large. */
+  /** Whether a host has spotlighted the participant. */
   spotlight?: boolean;
-  /** A host lets nothing through that the participant writes, and no reactions. */
+  /** Whether a host has disabled the participant's chat and reactions. */
   quiet?: boolean;
   /** Languages of the captions that the participant sends. */
   captions?: string[];
-  /** Mail domain of the account under which the participant has joined; left out for guests. */
+  /** Email domain of the participant's account; omitted for guests. */
   domain?: string;
-  /** What the maker of the join token says of the participant, for programs. */
+  /** Application-defined metadata from the join token. */
   metadata?: string;
 }
 
-/** Limits are what this server allows a session. */
+/** Limits are the limits that this server applies to a session. */
 export interface Limits {
-  /** Of one frame from the client. */
+  /** Maximum size of a frame from the client. */
   frameBytes: number;
-  /** Of one line of chat. */
+  /** Maximum size of a chat message. */
   chatBytes: number;
-  /** Of a name, in Unicode code points. */
+  /** Maximum length of a name, in Unicode code points. */
   nameChars: number;
-  /** Requests per second that are sustained. */
+  /** Sustained request rate. */
   requestsPerSecond: number;
-  /** Requests that may come at once. */
+  /** Maximum burst of requests. */
   requestBurst: number;
-  /** Events that a connection may lag behind; twice as many are kept for resume. */
+  /** Maximum number of events that a connection may lag behind. Twice as many are retained for resume. */
   queuedEvents: number;
-  /** Participants in one room. */
+  /** Maximum number of participants in a room. */
   participants: number;
-  /** Tracks of one participant. */
+  /** Maximum number of tracks per participant. */
   publications: number;
-  /** Of one message on a data channel; 0: the client may have none. */
+  /** Maximum size of a data channel message; 0 if the client may not use data channels. */
   dataBytes: number;
 }
 
@@ -514,44 +515,42 @@ export interface ICEServer {
   credential?: string;
 }
 
-/** OwnTrack says which id a publication got. */
+/** OwnTrack is the id assigned to a publication. */
 export interface OwnTrack {
   source: Source;
-  /** Track id, unique in the room for ever. */
+  /** Track id, never reused in the room. */
   track: string;
 }
 
-/**
- * RecordingState says whether a meeting is being recorded. Clients show it to everybody, for as long as it is active.
- */
+/** RecordingState is the recording status of a meeting. Clients must show an indicator while it is active. */
 export interface RecordingState {
   active: boolean;
-  /** When it began, milliseconds since 1970-01-01 UTC; 0 if it never did. */
+  /** Start time in Unix milliseconds; 0 if no recording was started. */
   since: number;
-  /** Participant id of the host who began it; "" for the server's administrator. */
+  /** Participant id of the host who started it; "" for the administrator. */
   by: string;
-  /** Why it is not active any more; left out while it is, and if it never was. */
+  /** Why the recording ended; omitted while it is active or if none was started. */
   ended?: RecordingEnd;
 }
 
-/** BreakoutState is the breakout rooms. */
+/** BreakoutState is the state of a meeting's breakout rooms. */
 export interface BreakoutState {
-  /** None: there are no breakout rooms, and everybody is in the main one. */
+  /** The open breakout rooms. If empty, all participants are in the main room. */
   rooms: Breakout[];
-  /** When everybody is called back, milliseconds since 1970-01-01 UTC; 0: when a host does it. */
+  /** Time at which they close, in Unix milliseconds; 0 if no timer is set. */
   endsAt: number;
 }
 
-/** Knocker is somebody who waits in the lobby. */
+/** Knocker is a client that waits in the lobby. */
 export interface Knocker {
-  /** Names them in admit. */
+  /** Knock id, for use in admit. */
   knock: string;
   name: string;
-  /** Since when, milliseconds since 1970-01-01 UTC. */
+  /** Time of the knock in Unix milliseconds. */
   since: number;
 }
 
-/** Track is one publication. */
+/** Track is a published audio or video track. */
 export interface Track {
   id: string;
   source: Source;
@@ -560,18 +559,18 @@ export interface Track {
   codec: string;
   muted: boolean;
   simulcast: boolean;
-  /** Whether a packet of it has arrived at the server. */
+  /** Whether the server has received a packet of the track. */
   live: boolean;
-  /** What its owner said of it: encrypted end to end. */
+  /** Whether the publisher declared the track end-to-end encrypted. */
   encrypted?: boolean;
 }
 
-/** DataState says what becomes of what a participant sends on data channels. */
+/** DataState is the state of a participant's data channels. */
 export type DataState =
   | "open"
   | "muted";
 
-/** RecordingEnd says why a recording has ended. */
+/** RecordingEnd is the reason why a recording ended. */
 export type RecordingEnd =
   | "stopped"
   | "full"
@@ -581,7 +580,7 @@ export type RecordingEnd =
 export interface Breakout {
   id: string;
   name: string;
-  /** Who is in it now; for hosts, others are not told. */
+  /** The current members. Empty unless the client is a host. */
   members: BreakoutMember[];
 }
 
@@ -590,227 +589,224 @@ export type Kind =
   | "audio"
   | "video";
 
-/** BreakoutMember is somebody in a breakout room. */
+/** BreakoutMember is a participant in a breakout room. */
 export interface BreakoutMember {
   /** Participant id. */
   participant: string;
   name: string;
 }
 
-/** ResumeOK gives the client its seat back. Every event after the request's lastSeq follows. */
+/** ResumeOK confirms a resume. All events after the request's lastSeq follow. */
 export interface ResumeOK {
   type: "resume.ok";
   session: string;
-  /** The newest event's seq; when the client has seen it, it has missed nothing. */
+  /** The seq of the latest event. The client has caught up once it has received this event. */
   seq: number;
 }
 
-/** KnockOK says that the client waits. The event lobby says how, and what comes of it. */
+/** KnockOK confirms that the client is in the lobby. The lobby event reports its state and the outcome. */
 export interface KnockOK {
   type: "knock.ok";
-  /** Names the waiting client to the hosts. */
+  /** Knock id, which identifies the waiting client to the hosts. */
   knock: string;
 }
 
-/** PublishOK names the new tracks. */
+/** PublishOK returns the ids of the new tracks. */
 export interface PublishOK {
   type: "publish.ok";
   /** In the order of the request. */
   tracks: OwnTrack[];
 }
 
-/** UnpublishOK confirms. */
+/** UnpublishOK confirms the request. */
 export interface UnpublishOK {
   type: "unpublish.ok";
 }
 
-/** SubscribeOK confirms. */
+/** SubscribeOK confirms the request. */
 export interface SubscribeOK {
   type: "subscribe.ok";
-  /** Tracks of the request that are not, or no longer, in the room; the others are subscribed. */
+  /** Requested tracks that are not in the room. All other requested tracks are subscribed. */
   missing: string[];
 }
 
-/** UnsubscribeOK confirms. */
+/** UnsubscribeOK confirms the request. */
 export interface UnsubscribeOK {
   type: "unsubscribe.ok";
 }
 
-/** ViewOK confirms. */
+/** ViewOK confirms the request. */
 export interface ViewOK {
   type: "view.ok";
 }
 
-/** DataOK confirms: an offer with a section for data channels follows, if there was none. */
+/** DataOK confirms the request. If there is no m-section for data channels yet, an offer with one follows. */
 export interface DataOK {
   type: "data.ok";
 }
 
-/** AnswerOK confirms. */
+/** AnswerOK confirms the request. */
 export interface AnswerOK {
   type: "answer.ok";
 }
 
-/** MuteOK confirms. */
+/** MuteOK confirms the request. */
 export interface MuteOK {
   type: "mute.ok";
 }
 
-/** ModerateOK confirms. */
+/** ModerateOK confirms the request. */
 export interface ModerateOK {
   type: "moderate.ok";
 }
 
-/** AdmitOK confirms. */
+/** AdmitOK confirms the request. */
 export interface AdmitOK {
   type: "admit.ok";
-  /** Those of the request who do not wait any more. */
+  /** Knock ids of the request that were no longer in the lobby. */
   missing: string[];
 }
 
-/** SetDoorOK confirms. */
+/** SetDoorOK confirms the request. */
 export interface SetDoorOK {
   type: "door.ok";
 }
 
-/** SetMetadataOK confirms. */
+/** SetMetadataOK confirms the request. */
 export interface SetMetadataOK {
   type: "metadata.ok";
 }
 
-/** BreakoutOpenOK confirms. */
+/** BreakoutOpenOK confirms the request. */
 export interface BreakoutOpenOK {
   type: "breakout.open.ok";
-  /** Participants of the request who are not there any more. */
+  /** Participant ids of the request that are no longer in the meeting. */
   missing: string[];
 }
 
-/** BreakoutCloseOK confirms. */
+/** BreakoutCloseOK confirms the request. */
 export interface BreakoutCloseOK {
   type: "breakout.close.ok";
 }
 
-/** BreakoutMoveOK confirms. */
+/** BreakoutMoveOK confirms the request. */
 export interface BreakoutMoveOK {
   type: "breakout.move.ok";
 }
 
-/** RecordStartOK says that the recording has begun. The event recording goes to everybody. */
+/** RecordStartOK confirms that the recording has started. All participants receive the recording event. */
 export interface RecordStartOK {
   type: "record.start.ok";
 }
 
-/** RecordStopOK says that the recording is complete, and on the server's disk. */
+/** RecordStopOK confirms that the recording is complete and stored on the server. */
 export interface RecordStopOK {
   type: "record.stop.ok";
 }
 
-/** ChatOK says that the line was sent. The chat event goes to the sender too, under the same id. */
+/** ChatOK confirms that the message was sent. The sender also receives the chat event, with the same id. */
 export interface ChatOK {
   type: "chat.ok";
-  /** Id of the line, unique in the room. */
+  /** Message id, unique in the room. */
   id: string;
-  /** Time of the server, milliseconds since 1970-01-01 UTC. */
+  /** Server time in Unix milliseconds. */
   at: number;
 }
 
-/** ChatEditOK confirms. */
+/** ChatEditOK confirms the request. */
 export interface ChatEditOK {
   type: "chat.edit.ok";
 }
 
-/** ChatDeleteOK confirms. */
+/** ChatDeleteOK confirms the request. */
 export interface ChatDeleteOK {
   type: "chat.delete.ok";
 }
 
-/** HistoryOK has them. */
+/** HistoryOK returns the retained chat messages. */
 export interface HistoryOK {
   type: "history.ok";
-  /** The oldest first. */
+  /** Oldest first. */
   lines: ChatLine[];
-  /** Whether older ones were forgotten. */
+  /** Whether older messages were dropped. */
   cut: boolean;
 }
 
-/** ChatLine is a line of chat, of others or of the client itself. */
+/** ChatLine is a chat message from any participant, including the client itself. */
 export interface ChatLine {
-  /** Id of the line, unique in the room: "c" and a number that is higher than that of every line before. */
+  /** Message id, unique in the room: "c" followed by a number that increases with every message. */
   id: string;
   /** Participant id of the sender. */
   from: string;
-  /** Name of the sender when it was sent. */
+  /** The sender's name at the time of sending. */
   name: string;
   text: string;
-  /** Time of the server, milliseconds since 1970-01-01 UTC. */
+  /** Server time in Unix milliseconds. */
   at: number;
-  /** When it was changed last; left out if never. */
+  /** Time of the last edit in Unix milliseconds; omitted if never edited. */
   edited?: number;
-  /** It is read in all breakout rooms, and the main one. */
+  /** Whether the message is visible in the main room and all breakout rooms. */
   everywhere?: boolean;
 }
 
-/** HandOK confirms. */
+/** HandOK confirms the request. */
 export interface HandOK {
   type: "hand.ok";
 }
 
-/** ReactOK confirms. */
+/** ReactOK confirms the request. */
 export interface ReactOK {
   type: "react.ok";
 }
 
-/** RenameOK confirms. */
+/** RenameOK confirms the request. */
 export interface RenameOK {
   type: "rename.ok";
 }
 
-/** CaptionOK confirms. */
+/** CaptionOK confirms the request. */
 export interface CaptionOK {
   type: "caption.ok";
 }
 
-/** CaptionsOK confirms. */
+/** CaptionsOK confirms the request. */
 export interface CaptionsOK {
   type: "captions.ok";
 }
 
-/** RestartOK confirms; the offer follows. */
+/** RestartOK confirms the request. An offer follows. */
 export interface RestartOK {
   type: "restart.ok";
 }
 
-/** LeaveOK confirms; the socket is closed after it. */
+/** LeaveOK confirms the request. The server then closes the WebSocket. */
 export interface LeaveOK {
   type: "leave.ok";
 }
 
-/** PingOK answers. */
+/** PingOK is the reply to a ping. */
 export interface PingOK {
   type: "ping.ok";
 }
 
-/**
- * Failure says that a request was refused and nothing was changed by it. A frame whose id cannot be read is answered
- * with re 0.
- */
+/** Failure reports that a request was refused and changed nothing. If the request's id cannot be read, re is 0. */
 export interface Failure {
   type: "error";
   error: WireError;
 }
 
-/** WireError is a refusal as the client sees it. */
+/** WireError describes why a request failed. */
 export interface WireError {
   code: Code;
-  /** What is wrong, in English, for people. */
+  /** Human-readable description, in English. */
   message: string;
-  /** What to do about it, in English, for people; may be "". */
+  /** Human-readable remedy, in English; may be "". */
   hint: string;
-  /** When to try again, in milliseconds; 0 where trying again does not help or needs no wait. */
+  /** Milliseconds to wait before retrying; 0 if a retry is pointless or needs no delay. */
   retryAfterMs: number;
 }
 
-/** Code is the stable name of an error. Programs match it; people read message and hint. */
+/** Code is the stable identifier of an error. Programs should match the code, not the message or hint. */
 export type Code =
   | "bad_request"
   | "unsupported_version"
@@ -834,99 +830,97 @@ export type Code =
 
 // Events, sent by the server with a seq that grows by one.
 
-/** OfferEvent is an offer to answer with its number. The next one comes only after the answer. */
+/** OfferEvent is an SDP offer from the server. The server sends the next one only after the answer. */
 export interface OfferEvent {
   type: "offer";
+  /** Offer version, to be repeated in the answer. */
   number: number;
-  /** For setRemoteDescription. */
+  /** The SDP for setRemoteDescription. */
   sdp: string;
-  /** What each section is for, in the order of the m-lines. */
+  /** The purpose of each m-section, in SDP order. */
   sections: OfferSection[];
 }
 
-/** OfferSection says what one m-line is for. */
+/** OfferSection describes the purpose of one m-section. */
 export interface OfferSection {
-  /** The section's mid, as RTCRtpTransceiver.mid. */
+  /** The mid, as in RTCRtpTransceiver.mid. */
   mid: string;
-  /** Set when the client is to send here: what belongs here. */
+  /** The source that the client should send on this m-section; omitted if it does not send here. */
   source?: Source;
-  /**
-   * Set when the client is to send here: its own track. Left out in slots, where the server sends, and in sections out
-   * of use.
-   */
+  /** Id of the track that the client sends on this m-section; omitted for slots and unused m-sections. */
   track?: string;
-  /** Set in the section for data channels. */
+  /** Whether this is the m-section for data channels. */
   data?: boolean;
 }
 
-/** SlotsEvent says what plays in each of the sections where the server sends: all of them, every time. */
+/** SlotsEvent maps the m-sections on which the server sends to tracks. Every event lists all slots. */
 export interface SlotsEvent {
   type: "slots";
   slots: Slot[];
 }
 
-/** Slot is the binding of one section where the server sends. */
+/** Slot binds an m-section on which the server sends to a track. */
 export interface Slot {
-  /** The section's mid. */
+  /** The mid of the m-section. */
   mid: string;
-  /** The track that plays here; "" while the slot is free. */
+  /** Track id; "" while the slot is free. */
   track: string;
-  /** Whose track it is; "" while the slot is free. */
+  /** Participant id of the track's publisher; "" while the slot is free. */
   participant: string;
 }
 
 /**
- * DemandEvent says how many layers of an own track anybody can make use of: those above need not be encoded. All of
- * them are wanted until an event says otherwise.
+ * DemandEvent reports how many layers of a published track the subscribers can use. The client need not encode the
+ * higher ones. Until the first such event, all layers are needed.
  */
 export interface DemandEvent {
   type: "demand";
-  /** An own track. */
+  /** Id of one of the client's tracks. */
   track: string;
-  /** How many, from the lowest; at least 1. */
+  /** Number of layers, counted from the lowest; at least 1. */
   layers: number;
 }
 
 /**
- * QualityEvent says how well tracks arrive, whenever that has changed: own ones at the server, those of others at the
- * client. A track of which nothing was said is good.
+ * QualityEvent reports changes in reception quality: at the server for the client's own tracks, at the client for
+ * subscribed tracks. A track's initial grade is good.
  */
 export interface QualityEvent {
   type: "quality";
-  /** Tracks that have become better or worse. */
+  /** The tracks whose grade has changed. */
   tracks: TrackQuality[];
 }
 
-/** TrackQuality says how well a track arrives. */
+/** TrackQuality is the reception quality of one track. */
 export interface TrackQuality {
   /** Track id. */
   track: string;
   grade: Grade;
 }
 
-/** Grade says how well something arrives. */
+/** Grade is a level of reception quality. */
 export type Grade =
   | "good"
   | "fair"
   | "poor";
 
 /**
- * DataClosedEvent says that the server has closed, or not opened, one of the client's data channels, or lost all of
+ * DataClosedEvent reports that the server has closed or refused one of the client's data channels, or has lost all of
  * them.
  */
 export interface DataClosedEvent {
   type: "dataClosed";
-  /** The channel's label; "" with the reason moved, which is about all of them. */
+  /** The channel's label; "" for the reason moved, which affects all channels. */
   label: string;
   /**
-   * Participant id of the sender of what came in it, the client itself for a channel that it has opened; "" with the
-   * reason moved. When a receiver was slow, the sender of the messages is told too, and this is then the receiver.
+   * Participant id of the channel's sender, which is the client itself for a channel that it opened; "" for the reason
+   * moved. If a receiver was too slow, the sender is notified too, and this field then names the receiver.
    */
   from: string;
   reason: DataReason;
 }
 
-/** DataReason says why the server has closed a data channel. */
+/** DataReason is the reason why the server closed a data channel. */
 export type DataReason =
   | "slow"
   | "too-many"
@@ -934,7 +928,7 @@ export type DataReason =
   | "too-large"
   | "moved";
 
-/** MediaEvent says how the media transport of the client itself fares, as the server sees it. */
+/** MediaEvent reports the state of the client's media transport, as seen by the server. */
 export interface MediaEvent {
   type: "media";
   state: MediaState;
@@ -948,13 +942,13 @@ export type MediaState =
   | "failed"
   | "closed";
 
-/** JoinedEvent says that somebody came. It is not sent to the one who joined. */
+/** JoinedEvent reports that another participant has joined. */
 export interface JoinedEvent {
   type: "joined";
   participant: Participant;
 }
 
-/** LeftEvent says that somebody is gone, with all tracks. */
+/** LeftEvent reports that a participant has left. All of the participant's tracks have ended. */
 export interface LeftEvent {
   type: "left";
   /** Participant id. */
@@ -962,7 +956,7 @@ export interface LeftEvent {
   reason: LeftReason;
 }
 
-/** LeftReason says why somebody is gone. */
+/** LeftReason is the reason why a participant left. */
 export type LeftReason =
   | "leave"
   | "expired"
@@ -971,15 +965,15 @@ export type LeftReason =
   | "moved";
 
 /**
- * UpdatedEvent gives the new state of a participant, perhaps the client itself: whatever has changed about it that has
- * no event of its own.
+ * UpdatedEvent reports the new state of a participant, possibly the client itself, after a change that has no event of
+ * its own.
  */
 export interface UpdatedEvent {
   type: "updated";
   participant: Participant;
 }
 
-/** TrackAddedEvent says that a participant, perhaps the client itself, publishes a new track. */
+/** TrackAddedEvent reports that a participant, possibly the client itself, has published a track. */
 export interface TrackAddedEvent {
   type: "trackAdded";
   /** Participant id. */
@@ -987,7 +981,7 @@ export interface TrackAddedEvent {
   track: Track;
 }
 
-/** TrackRemovedEvent says that a track has ended; slots that played it are free. */
+/** TrackRemovedEvent reports that a track has ended. Slots that carried it are free. */
 export interface TrackRemovedEvent {
   type: "trackRemoved";
   /** Participant id. */
@@ -996,7 +990,7 @@ export interface TrackRemovedEvent {
   track: string;
 }
 
-/** TrackMutedEvent says that a track was muted or unmuted. */
+/** TrackMutedEvent reports that a track was muted or unmuted. */
 export interface TrackMutedEvent {
   type: "trackMuted";
   /** Participant id of the owner. */
@@ -1004,11 +998,11 @@ export interface TrackMutedEvent {
   /** Track id. */
   track: string;
   muted: boolean;
-  /** Participant id of the one who did it: the owner or a host; "" for the server's administrator. */
+  /** Participant id of the owner or host who made the change; "" for the administrator. */
   by: string;
 }
 
-/** TrackLiveEvent says that the first packet of a track has arrived at the server. */
+/** TrackLiveEvent reports that the server has received the first packet of a track. */
 export interface TrackLiveEvent {
   type: "trackLive";
   /** Participant id of the owner. */
@@ -1017,69 +1011,72 @@ export interface TrackLiveEvent {
   track: string;
 }
 
-/** SpeakerEvent says who speaks. */
+/** SpeakerEvent reports the active speaker. */
 export interface SpeakerEvent {
   type: "speaker";
-  /** Participant id; "" when nobody speaks. */
+  /** Participant id; "" if there is no active speaker. */
   participant: string;
 }
 
-/** RecordingEvent says that the meeting is being recorded from now on, or no more. */
+/** RecordingEvent reports that a recording has started or ended. */
 export interface RecordingEvent {
   type: "recording";
   recording: RecordingState;
 }
 
-/** ChatLineEvent is a line of chat, of others or of the client itself. */
+/** ChatLineEvent is a chat message from any participant, including the client itself. */
 export interface ChatLineEvent {
   type: "chat";
-  /** Id of the line, unique in the room: "c" and a number that is higher than that of every line before. */
+  /** Message id, unique in the room: "c" followed by a number that increases with every message. */
   id: string;
   /** Participant id of the sender. */
   from: string;
-  /** Name of the sender when it was sent. */
+  /** The sender's name at the time of sending. */
   name: string;
   text: string;
-  /** Time of the server, milliseconds since 1970-01-01 UTC. */
+  /** Server time in Unix milliseconds. */
   at: number;
-  /** When it was changed last; left out if never. */
+  /** Time of the last edit in Unix milliseconds; omitted if never edited. */
   edited?: number;
-  /** It is read in all breakout rooms, and the main one. */
+  /** Whether the message is visible in the main room and all breakout rooms. */
   everywhere?: boolean;
 }
 
-/** RemovedEvent says that the client has lost its seat for good; the socket is closed with code 4003 after it. */
+/** RemovedEvent reports that the client was removed from the meeting. The WebSocket then closes with code 4003. */
 export interface RemovedEvent {
   type: "removed";
   reason: RemovedReason;
 }
 
-/** RemovedReason says why the client has lost its seat. */
+/** RemovedReason is the reason why the client was removed. */
 export type RemovedReason =
   | "host"
   | "admin"
   | "room_closed";
 
-/** ClosingEvent says that the server stops; the socket is closed with code 1001 after it. Join again, not resume. */
+/**
+ * ClosingEvent reports that the server is shutting down. The WebSocket then closes with code 1001. The session cannot
+ * be resumed; join again.
+ */
 export interface ClosingEvent {
   type: "closing";
-  /** For people. */
+  /** Human-readable reason. */
   reason: string;
-  /** When to try again, in milliseconds. */
+  /** Milliseconds to wait before reconnecting. */
   retryAfterMs: number;
 }
 
-/** LobbyEvent tells a client that has knocked how it fares. */
+/** LobbyEvent reports the state of a knock to the waiting client. */
 export interface LobbyEvent {
   type: "lobby";
   state: LobbyState;
-  /** Whether a host is there who could let it in. */
+  /** Whether a host is present to admit the client. */
   hosted: boolean;
-  /** State admitted: for join, together with a join token. */
+  /** Set in the state admitted: the rejoin token to send in join, together with a join token. */
   pass?: string;
 }
 
-/** LobbyState says how somebody fares who has knocked. */
+/** LobbyState is the state of a knock. */
 export type LobbyState =
   | "waiting"
   | "admitted"
@@ -1087,23 +1084,23 @@ export type LobbyState =
   | "closed"
   | "gone";
 
-/** KnockedEvent tells the hosts that somebody waits to be let in. */
+/** KnockedEvent notifies the hosts that a client has entered the lobby. */
 export interface KnockedEvent {
   type: "knocked";
   knocker: Knocker;
 }
 
-/** KnockOverEvent tells the hosts that somebody waits no more. */
+/** KnockOverEvent notifies the hosts that a client has left the lobby. */
 export interface KnockOverEvent {
   type: "knockOver";
   knock: string;
-  /** What has become of it. */
+  /** The outcome. */
   state: LobbyState;
   /** Participant id of the host who decided; "" if none did. */
   by: string;
 }
 
-/** DoorChangedEvent says who may come in from now on. */
+/** DoorChangedEvent reports a new admission policy. */
 export interface DoorChangedEvent {
   type: "door";
   door: Door;
@@ -1111,7 +1108,7 @@ export interface DoorChangedEvent {
   by: string;
 }
 
-/** MetadataChangedEvent says what is kept with the room from now on. */
+/** MetadataChangedEvent reports new room metadata. */
 export interface MetadataChangedEvent {
   type: "metadata";
   text: string;
@@ -1119,26 +1116,26 @@ export interface MetadataChangedEvent {
   by: string;
 }
 
-/** ChatEditedEvent says that a line has changed. */
+/** ChatEditedEvent reports that a message was edited. */
 export interface ChatEditedEvent {
   type: "chatEdited";
-  /** Id of the line. */
+  /** Message id. */
   id: string;
   text: string;
-  /** Time of the server, milliseconds since 1970-01-01 UTC. */
+  /** Server time in Unix milliseconds. */
   edited: number;
 }
 
-/** ChatDeletedEvent says that a line was taken away. */
+/** ChatDeletedEvent reports that a message was deleted. */
 export interface ChatDeletedEvent {
   type: "chatDeleted";
-  /** Id of the line. */
+  /** Message id. */
   id: string;
-  /** Participant id of who did it: its sender or a host. */
+  /** Participant id of the sender or host who deleted it. */
   by: string;
 }
 
-/** ReactionEvent says that somebody shows an emoji. Nobody keeps it. */
+/** ReactionEvent is a participant's emoji reaction. The server does not store it. */
 export interface ReactionEvent {
   type: "reaction";
   /** Participant id. */
@@ -1146,44 +1143,45 @@ export interface ReactionEvent {
   emoji: string;
 }
 
-/** RoleChangedEvent says that a host has given the client another role. The others are told by the event updated. */
+/** RoleChangedEvent reports that a host has changed the client's role. Other participants receive the updated event. */
 export interface RoleChangedEvent {
   type: "role";
   role: Role;
-  /** In place of that of join.ok, which is void. */
+  /** A new rejoin token. The previous one is revoked. */
   pass: string;
 }
 
-/** CaptionLineEvent is a caption in the language that the client has asked for. */
+/** CaptionLineEvent is a caption in the language that the client requested. */
 export interface CaptionLineEvent {
   type: "caption";
   /** Participant id of the captioner. */
   from: string;
-  /** Participant id of who speaks; "" if that is not known. */
+  /** Participant id of the speaker; "" if unknown. */
   speaker: string;
   language: string;
-  /** A later text of the same captioner and passage stands in place of the earlier one. */
+  /** Passage id. A later text with the same captioner and passage replaces the earlier one. */
   passage: string;
   text: string;
-  /** No other text of the passage follows. */
+  /** Whether this is the last text of the passage. */
   final: boolean;
 }
 
-/** BreakoutsEvent says which breakout rooms there are. */
+/** BreakoutsEvent reports the current breakout rooms. */
 export interface BreakoutsEvent {
   type: "breakouts";
   breakouts: BreakoutState;
 }
 
 /**
- * MovedEvent says that the client is in another room of the meeting now: it sees, hears and reads those who are there,
- * and nobody else. Its session, its tracks and the connection stay; subscriptions are gone.
+ * MovedEvent reports that the client is now in another breakout room or in the main room, and exchanges media and chat
+ * only with the participants there. The session, its published tracks and the connection remain; all subscriptions have
+ * ended.
  */
 export interface MovedEvent {
   type: "moved";
-  /** Id of the breakout room; "": the main room. */
+  /** Breakout room id; "" for the main room. */
   room: string;
-  /** Everybody in it, the client itself included. */
+  /** All participants in that room, including the client. */
   roster: Participant[];
 }
 
@@ -1191,86 +1189,89 @@ export interface MovedEvent {
 
 /** MeetingRequest is the body of POST /api/v1/meetings. */
 export interface MeetingRequest {
-  /** Whoever is no host must knock, from the beginning on. */
+  /** Start with the lobby enabled: everyone except hosts must knock. */
   lobby?: boolean;
-  /** Not a new room, but that of the account that asks: always the same one. */
+  /** Return the calling account's personal room, which is always the same, instead of a new room. */
   personal?: boolean;
-  /** The host token is to be good until then, milliseconds since 1970-01-01 UTC; left out: for 30 days. */
+  /** Keep the host token valid until at least this time, in Unix milliseconds. The default is 30 days. */
   until?: number;
 }
 
-/** Meeting is the answer to POST /api/v1/meetings. */
+/** Meeting is the response to POST /api/v1/meetings. */
 export interface Meeting {
-  /** The room's id. */
+  /** Room id. */
   room: string;
-  /** The page to send to others. */
+  /** The meeting link to share with participants. */
   url: string;
-  /** Makes its holder a host of the room; keep it secret. */
+  /** Grants the host role in this room. Keep it secret. */
   hostToken: string;
 }
 
 /** TokenRequest is the body of POST /api/v1/meetings/{room}/token. */
 export interface TokenRequest {
-  /** From the meeting: makes the holder of the new token a host. At most 2048 bytes. */
+  /** The meeting's host token. With it, the join token grants the host role. At most 2048 bytes. */
   hostToken?: string;
-  /** With a host token: not a host's, but this one. */
+  /** Role to grant instead of host. Requires a host token. */
   role?: Role;
-  /** Put into the token: the seat has this name then, whatever join says. At most 64 characters. */
+  /** Display name to embed in the token. It overrides the name in join. At most 64 characters. */
   name?: string;
-  /** With a host token: said of the participant to the programs of everybody in the room. At most 768 bytes. */
+  /**
+   * Application-defined participant metadata, visible to all clients in the room. Requires a host token. At most 768
+   * bytes.
+   */
   metadata?: string;
 }
 
-/** TokenReply is the answer to POST /api/v1/meetings/{room}/token. */
+/** TokenReply is the response to POST /api/v1/meetings/{room}/token. */
 export interface TokenReply {
-  /** For join. */
+  /** The join token. */
   token: string;
   role: Role;
-  /** Milliseconds since 1970-01-01 UTC. */
+  /** Expiry in Unix milliseconds. */
   expiresAt: number;
 }
 
 /** CodeRequest is the body of POST /api/v1/meetings/{room}/code. */
 export interface CodeRequest {
-  /** The code is to be good until then, milliseconds since 1970-01-01 UTC; left out: for a day. */
+  /** Keep the code valid until at least this time, in Unix milliseconds. The default is one day. */
   until?: number;
 }
 
-/** CodeReply is the answer to POST /api/v1/meetings/{room}/code. */
+/** CodeReply is the response to POST /api/v1/meetings/{room}/code. */
 export interface CodeReply {
   /** Ten digits, as in "482-913-0564". */
   code: string;
-  /** Milliseconds since 1970-01-01 UTC. */
+  /** Expiry in Unix milliseconds. */
   expiresAt: number;
 }
 
 /** FindRequest is the body of POST /api/v1/codes. */
 export interface FindRequest {
-  /** As it was typed: spaces and hyphens do not matter. At most 64 characters. */
+  /** The meeting code. Spaces and hyphens are ignored. At most 64 characters. */
   code: string;
 }
 
-/** FindReply is the answer to POST /api/v1/codes. */
+/** FindReply is the response to POST /api/v1/codes. */
 export interface FindReply {
-  /** The room's id. */
+  /** Room id. */
   room: string;
 }
 
 /** WatchRequest is the body of POST /api/v1/meetings/{room}/watch-token. */
 export interface WatchRequest {
-  /** From the meeting: only a host lets others watch without a seat. At most 2048 bytes. */
+  /** The meeting's host token. Only hosts may invite viewers. At most 2048 bytes. */
   hostToken: string;
 }
 
-/** WatchReply is the answer to POST /api/v1/meetings/{room}/watch-token. */
+/** WatchReply is the response to POST /api/v1/meetings/{room}/watch-token. */
 export interface WatchReply {
-  /** For WHEP, and behind the # of a link to the page /watch/{room}. */
+  /** Bearer token for WHEP, and the URL fragment of a link to /watch/{room}. */
   token: string;
-  /** Milliseconds since 1970-01-01 UTC. */
+  /** Expiry in Unix milliseconds. */
   expiresAt: number;
 }
 
-/** HTTPError is the body of every HTTP answer with a status of 400 and above. */
+/** HTTPError is the body of every HTTP response with status 400 or above. */
 export interface HTTPError {
   error: WireError;
 }

@@ -1,5 +1,6 @@
-// Package fake is a media side for tests of the signaling: it makes offers, takes answers and binds slots as package sfu does, without
-// a packet. Events come on the goroutine of the call that causes them, so that tests see them in a fixed order.
+// Package fake is a stand-in for package sfu in signaling tests. It creates offers, accepts answers
+// and binds slots without sending packets. Events are delivered on the goroutine of the call that
+// causes them, so their order is deterministic.
 package fake
 
 import (

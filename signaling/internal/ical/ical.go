@@ -1,4 +1,4 @@
-// Package ical writes an appointment for calendars (iCalendar, RFC 5545). It writes one form only, and reads none.
+// Package ical writes a calendar event in iCalendar format (RFC 5545).
 package ical
 
 import (

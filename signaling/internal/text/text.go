@@ -1,8 +1,8 @@
-// Package text says what of the text that people send may be shown to others: no control characters, no marks that turn the direction of
-// what stands behind them, no letters buried under marks, no names that nobody can see.
+// Package text validates user text that is shown to other participants. It rejects control
+// characters, bidirectional overrides, excessive combining marks and invisible names.
 //
-// It promises that what it accepts is valid UTF-8 and that a line that shows it stays one line where it has to. It does not escape
-// anything: what is text is to be shown as text. It knows no languages, and keeps nothing.
+// Accepted text is valid UTF-8, and an accepted name is a single line. The package does not escape
+// anything: clients must render the result as plain text.
 package text
 
 import (
@@ -14,10 +14,10 @@ import (
 
 // Why text is refused.
 var (
-	ErrEmpty     = errors.New("it is empty")
-	ErrInvisible = errors.New("nothing of it can be seen")
-	ErrControl   = errors.New("it holds a control character")
-	ErrMarks     = errors.New("it holds too many marks on one letter")
+	ErrEmpty     = errors.New("must not be empty")
+	ErrInvisible = errors.New("must contain a visible character")
+	ErrControl   = errors.New("must not contain control characters")
+	ErrMarks     = errors.New("has too many combining marks on one character")
 )
 
 // mostMarks is how many marks one letter may carry: more than any script needs, and too few to reach the line above.

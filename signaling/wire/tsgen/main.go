@@ -1,5 +1,5 @@
-// Command tsgen writes the web client's message types, web/src/wire.ts, from the Go types of package wire. Run it by
-// "go generate ./signaling/wire"; a test of package wire fails when the file is not what it would write.
+// Command tsgen generates the web client's message types, web/src/wire.ts, from package wire. Run
+// it with "go generate ./signaling/wire". A test of package wire fails if the file is out of date.
 package main
 
 import (

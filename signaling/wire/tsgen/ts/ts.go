@@ -1,5 +1,5 @@
-// Package ts turns the message types of package wire into TypeScript. The shape comes from the types themselves by reflection,
-// the comments from their source, so that neither can drift from what the server does.
+// Package ts generates TypeScript from the message types of package wire. It reads the types by
+// reflection and the comments from the source, so that both match the server.
 package ts
 
 import (
