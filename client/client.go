@@ -1,13 +1,20 @@
-// Package client is the Go SDK of Sotto: it joins a meeting as a browser does, publishes and receives RTP. Bots, connectors, load
-// generators and the tests of the server are written with it.
+// Package client is the Go SDK for Sotto: it joins a meeting as a browser does, and publishes and
+// receives RTP. It is meant for bots, connectors, load generators and tests.
 //
-// It owns one seat: the WebSocket with its resume, the PeerConnection that answers the server's offers, and the goroutines of both.
-// It promises that what happens arrives as messages on channels and never as a call into the caller's code; that a dropped socket
-// is taken up again within the server's window with nothing missed and no request executed twice; that a reader who is too slow
-// loses the oldest messages, counted, and never slows the others down; and that Close returns when every goroutine is gone.
+// Start with [Join]. The [Client] it returns owns one participant session: the signaling WebSocket,
+// the PeerConnection that answers the server's offers, and their goroutines.
 //
-// It neither encodes nor decodes media: RTP packets or whole frames go in, RTP packets come out. It does not join again by itself
-// when the seat is lost for good: Done and Err say so.
+// Guarantees:
+//   - Events and media are delivered on channels; the client never calls back into the caller's
+//     code.
+//   - A dropped WebSocket is resumed within the server's resume window, with no event missed and no
+//     request executed twice.
+//   - A slow reader loses the oldest messages, which are counted, and never delays other readers.
+//   - Close returns only after every goroutine has exited.
+//
+// The package does not encode or decode media: it takes RTP packets or encoded frames and delivers
+// RTP packets. It does not rejoin when the session is lost; [Client.Done] and [Client.Err] report
+// that.
 package client
 
 import (
@@ -29,71 +36,88 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Errors that callers match. A refusal of the server is a *wire.Error, which is matched by its code.
+// Errors to match with errors.Is. When the server rejects a request, the error is a *wire.Error;
+// match it by its code.
 var (
-	ErrClosed    = errors.New("client: closed")
-	ErrRemoved   = errors.New("client: removed from the meeting")
-	ErrStopping  = errors.New("client: the server stops")
-	ErrSeatLost  = errors.New("client: the seat was lost, join again")
-	ErrTakenOver = errors.New("client: another connection took the seat over")
+	// ErrClosed means that the client was closed or has left the meeting.
+	ErrClosed = errors.New("client: closed")
+	// ErrRemoved means that the participant was removed from the meeting.
+	ErrRemoved = errors.New("client: removed from the meeting")
+	// ErrStopping means that the server is shutting down.
+	ErrStopping = errors.New("client: server is shutting down")
+	// ErrSeatLost means that the session could not be resumed. Call Join again.
+	ErrSeatLost = errors.New("client: session lost, join again")
+	// ErrTakenOver means that another connection resumed the session.
+	ErrTakenOver = errors.New("client: session taken over by another connection")
 
-	ErrTurnedAway = errors.New("client: not let in")
+	// ErrTurnedAway means that the client waited in the lobby and was not admitted.
+	ErrTurnedAway = errors.New("client: not admitted from the lobby")
 )
 
-// Config says where to join, as whom, and with what.
+// Config specifies the meeting to join, the participant, and the media to publish.
 type Config struct {
-	// URL is the address of the appliance, as in "https://meet.example.org". A path, such as that of a meeting's link, is cut off.
+	// URL is the server's address, such as "https://meet.example.org". Any path, such as that of a
+	// meeting link, is ignored.
 	URL string
-	// Room is the room's id. A join token for it is fetched, for a host with HostToken, unless Token already is one.
+	// Room is the room ID. Unless Token is set, Join requests a join token for this room; with
+	// HostToken, the token is for a host.
 	Room, HostToken string
 	Token           string
-	// Role, with a HostToken, is what to join as if not as a host.
+	// Role is the role to request with HostToken. The default is host.
 	Role wire.Role
-	// Name is shown to the others.
+	// Name is the participant's display name.
 	Name string
-	// Knock has Join wait in the lobby where there is one, for as long as its context lasts. Otherwise it fails with the code lobby.
+	// Knock makes Join wait in the lobby, if the room has one, until its context is done. Without
+	// Knock, Join fails with the code "lobby".
 	Knock bool
-	// Pass is from Client.Pass of an earlier seat: whoever shows it need not knock.
+	// Pass is a rejoin token from Client.Pass of an earlier session. It bypasses the lobby.
 	Pass string
-	// TLS is for the HTTPS side; nil trusts what the system trusts.
+	// TLS configures the HTTPS and WebSocket connections. If nil, the system roots are trusted.
 	TLS *tls.Config
-	// Dial makes the connections of the HTTPS side; nil: a net.Dialer does. For those who count what passes.
+	// Dial opens the HTTPS and WebSocket connections, for example to count their traffic. If nil, a
+	// net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Publish is what is published at once, so that the first offer has room for it: Local returns the tracks.
+	// Publish lists the tracks to publish on joining, so that the first offer includes them.
+	// Client.Local returns the tracks.
 	Publish []Publication
-	// Data asks for data channels (docs/reference/signaling.md). Whether there are any, Limits().DataBytes says.
+	// Data requests data channels (docs/reference/signaling.md). Limits().DataBytes shows whether
+	// the server provides them.
 	Data bool
-	// AutoSubscribe subscribes to every track of the others, as long as there are slots.
+	// AutoSubscribe subscribes to every remote track while free slots remain.
 	AutoSubscribe bool
-	// Logger hears of the client's life; nil: nobody does.
+	// Logger receives lifecycle events. If nil, nothing is logged.
 	Logger *slog.Logger
 
-	// TCP sends and receives media over TCP alone (RFC 6544), for networks that let no UDP through.
+	// TCP sends and receives media only over ICE-TCP (RFC 6544), for networks that block UDP.
 	TCP bool
-	// Conn carries ICE, DTLS and media instead of sockets of the client's own, for tests that lose packets and load generators that
-	// count them. It must be bound to one address. The client closes it.
+	// Conn, if set, carries ICE, DTLS and media instead of the client's own sockets, for example to
+	// drop or count packets. It must be bound to a single address. The client closes it.
 	Conn net.PacketConn
-	// Profiles are the SRTP protection profiles to offer, in this order; empty: AES-128-GCM, then AES-CM-SHA1 (decision 6).
+	// Profiles lists the SRTP protection profiles to offer, in order of preference. The default is
+	// AES-128-GCM, then AES-CM-SHA1.
 	Profiles []dtls.SRTPProtectionProfile
-	// NoFeedback leaves reports, requests for lost packets and transport-wide feedback about received media to the caller, who sends
-	// its own by WriteRTCP. Load generators do that from the headers alone, for a fraction of the cost.
+	// NoFeedback disables receiver reports, NACKs and transport-wide feedback for received media.
+	// The caller sends its own with WriteRTCP; a load generator can do so from the RTP headers
+	// alone, at a fraction of the cost.
 	NoFeedback bool
 }
 
-// Publication is one track to publish.
+// Publication describes a track to publish.
 type Publication struct {
 	Source wire.Source
-	// Codec is "opus" for sound; "vp8", "vp9", "h264" or "av1" for pictures. Empty: opus, vp8.
+	// Codec is "opus" for audio, or "vp8", "vp9", "h264" or "av1" for video. The defaults are
+	// "opus" and "vp8".
 	Codec string
-	// Simulcast sends three layers, which LocalTrack.WriteLayer tells apart.
+	// Simulcast publishes three layers. Write to them with LocalTrack.WriteLayer.
 	Simulcast bool
-	// Muted starts muted.
+	// Muted publishes the track in the muted state.
 	Muted bool
-	// Encrypted says that what is written is encrypted end to end. Nothing is encrypted by it.
+	// Encrypted declares that the caller encrypts the payload end to end. The client itself does
+	// not encrypt it.
 	Encrypted bool
 }
 
-// Client is one seat in a meeting. Its methods may be called from any goroutine.
+// Client is one participant's session in a meeting. It is safe for concurrent use.
 type Client struct {
 	cfg   Config
 	log   *slog.Logger
@@ -116,11 +140,12 @@ type Client struct {
 	err       error       // before done is closed: run's; after it: anybody's to read
 }
 
-// Join takes a seat and starts the media. It returns when the seat is taken; Connected waits for the media.
+// Join joins a meeting and starts connecting media. It returns once the server has admitted the
+// participant; use Connected to wait for the media connection.
 func Join(ctx context.Context, cfg Config) (*Client, error) {
 	base, err := url.Parse(cfg.URL)
 	if err != nil || base.Scheme != "https" || base.Host == "" {
-		return nil, fmt.Errorf("client: %q is no https URL", cfg.URL)
+		return nil, fmt.Errorf("client: %q is not an https URL", cfg.URL)
 	}
 	base = &url.URL{Scheme: base.Scheme, Host: base.Host}
 	c := &Client{
@@ -194,17 +219,18 @@ func (c *Client) run(ctx context.Context) {
 	c.cancel()
 	c.link.fail(c.err)
 	if err := c.media.close(); err != nil {
-		c.log.Debug("client: close media", slog.Any("error", err))
+		c.log.Debug("client: closing media failed", slog.Any("error", err))
 	}
 	c.work.Wait()
 	c.http.CloseIdleConnections()
-	c.log.Debug("client: ended", slog.Any("reason", c.err))
+	c.log.Debug("client: session ended", slog.Any("reason", c.err))
 	c.streams.close()
 	c.events.close()
 }
 
-// Close ends the connection and the media, without leaving the meeting in so many words: the server finds out. It returns when no
-// goroutine of the client is left. It may be called twice. Leave is the polite way.
+// Close closes the signaling and media connections without sending a leave request; the server
+// detects the disconnect. Prefer Leave. Close returns after all of the client's goroutines have
+// exited, and may be called more than once.
 func (c *Client) Close() error {
 	c.closing.Store(true)
 	c.cancel()
@@ -212,16 +238,17 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Leave gives the seat up at once, then closes.
+// Leave leaves the meeting immediately and closes the client.
 func (c *Client) Leave(ctx context.Context) error {
 	_, err := request[*wire.LeaveOK](ctx, c, &wire.Leave{})
 	return errors.Join(err, c.Close())
 }
 
-// Done is closed when the seat is lost or the client closed, and nothing of the client runs any more.
+// Done returns a channel that is closed once the session has ended or the client has been closed,
+// and all of its goroutines have exited.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
-// Err says why the client has ended: nil before Done.
+// Err returns the reason the client ended, or nil if Done is not yet closed.
 func (c *Client) Err() error {
 	select {
 	case <-c.done:
@@ -231,43 +258,44 @@ func (c *Client) Err() error {
 	}
 }
 
-// Events delivers what happens in the meeting and to the client, in order. It is closed at the end. Who does not read loses the
-// oldest.
+// Events returns the channel of meeting and client events, in order. If the reader falls behind,
+// the oldest events are dropped. The channel is closed when the client ends.
 func (c *Client) Events() <-chan Event { return c.events.ch }
 
-// Streams delivers each track that begins to play in one of the client's slots. It is closed at the end.
+// Streams returns a channel that delivers a Stream whenever the server starts forwarding a track in
+// one of the client's slots. It is closed when the client ends.
 func (c *Client) Streams() <-chan *Stream { return c.streams.ch }
 
-// Participant returns the client's own id.
+// Participant returns the client's participant ID.
 func (c *Client) Participant() string { return c.room.self.Participant }
 
-// Room returns the room's id.
+// Room returns the room ID.
 func (c *Client) Room() string { return c.room.self.Room }
 
-// Role returns what the client may do. A host can change it: *wire.RoleChanged.
+// Role returns the client's current role. A host can change it; see *wire.RoleChanged.
 func (c *Client) Role() wire.Role {
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
 	return c.room.role
 }
 
-// Limits returns what the server allows.
+// Limits returns the limits that the server applies to this session.
 func (c *Client) Limits() wire.Limits { return c.room.self.Limits }
 
-// Roster returns everybody in the room now, the client itself included.
+// Roster returns the current participants, including the client itself.
 func (c *Client) Roster() []wire.Participant { return c.room.snapshot() }
 
-// Local returns the client's own publication of a source, nil if there is none.
+// Local returns the track that the client publishes for a source, or nil if there is none.
 func (c *Client) Local(s wire.Source) *LocalTrack { return c.media.local(s) }
 
-// Connected waits until media flows: ICE and DTLS are through.
+// Connected blocks until the ICE and DTLS handshakes have completed.
 func (c *Client) Connected(ctx context.Context) error { return c.media.connected(ctx) }
 
 func (p Publication) wire() wire.Publication {
 	return wire.Publication{Source: p.Source, Codec: strings.ToLower(p.Codec), Simulcast: p.Simulcast, Muted: p.Muted, Encrypted: p.Encrypted}
 }
 
-// Publish announces a new track. Packets written to it before its offer is answered are dropped.
+// Publish publishes a new track. Packets written before the track is negotiated are dropped.
 func (c *Client) Publish(ctx context.Context, p Publication) (*LocalTrack, error) {
 	t, err := c.media.add(p)
 	if err != nil {
@@ -284,7 +312,7 @@ func (c *Client) Publish(ctx context.Context, p Publication) (*LocalTrack, error
 	return t, nil
 }
 
-// Unpublish ends an own track.
+// Unpublish stops publishing a track.
 func (c *Client) Unpublish(ctx context.Context, t *LocalTrack) error {
 	if _, err := request[*wire.UnpublishOK](ctx, c, &wire.Unpublish{Tracks: []string{t.ID()}}); err != nil {
 		return err
@@ -293,7 +321,8 @@ func (c *Client) Unpublish(ctx context.Context, t *LocalTrack) error {
 	return nil
 }
 
-// Subscribe asks for tracks of others; Streams delivers them once they play. It returns those that are not in the room any more.
+// Subscribe subscribes to remote tracks by ID; Streams delivers each when forwarding starts. It
+// returns the IDs of tracks that are no longer in the room.
 func (c *Client) Subscribe(ctx context.Context, tracks ...string) (missing []string, err error) {
 	for part := range slices.Chunk(tracks, wire.MaxTracks) {
 		ok, err := request[*wire.SubscribeOK](ctx, c, &wire.Subscribe{Tracks: part})
@@ -305,7 +334,7 @@ func (c *Client) Subscribe(ctx context.Context, tracks ...string) (missing []str
 	return missing, nil
 }
 
-// Unsubscribe gives tracks of others up.
+// Unsubscribe unsubscribes from remote tracks.
 func (c *Client) Unsubscribe(ctx context.Context, tracks ...string) error {
 	for part := range slices.Chunk(tracks, wire.MaxTracks) {
 		if _, err := request[*wire.UnsubscribeOK](ctx, c, &wire.Unsubscribe{Tracks: part}); err != nil {
@@ -315,11 +344,12 @@ func (c *Client) Unsubscribe(ctx context.Context, tracks ...string) error {
 	return nil
 }
 
-// View says how a track of somebody else is shown; a Width of 0 says that it cannot be seen.
+// View describes how a remote track is displayed. A Width of 0 means that it is not visible.
 type View = wire.TrackView
 
-// SetViews says how tracks of others are shown, so that no more of them is sent than is of use. Those that are not named stay as they
-// were; what was never named counts as shown large.
+// SetViews reports how remote tracks are displayed, so that the server sends no more than is
+// needed. Tracks that are not listed keep their previous view; a track without a view is treated as
+// displayed large.
 func (c *Client) SetViews(ctx context.Context, views ...View) error {
 	for part := range slices.Chunk(views, wire.MaxTracks) {
 		if _, err := request[*wire.ViewOK](ctx, c, &wire.View{Views: part}); err != nil {
@@ -329,25 +359,28 @@ func (c *Client) SetViews(ctx context.Context, views ...View) error {
 	return nil
 }
 
-// SetVideos says how many pictures are wanted at a time, at most; n is at least 1. The server chooses whose, and has a bound of its own.
+// SetVideos sets the maximum number of video tracks to receive at a time; n must be at least 1. The
+// server selects the tracks and also applies its own limit.
 func (c *Client) SetVideos(ctx context.Context, n int) error {
 	_, err := request[*wire.ViewOK](ctx, c, &wire.View{Views: []wire.TrackView{}, Videos: n})
 	return err
 }
 
-// Mute mutes or unmutes an own track.
+// Mute mutes or unmutes a local track.
 func (c *Client) Mute(ctx context.Context, t *LocalTrack, muted bool) error {
 	_, err := request[*wire.MuteOK](ctx, c, &wire.Mute{Track: t.ID(), Muted: muted})
 	return err
 }
 
-// MuteOther mutes somebody else's track until its owner unmutes it; an empty track stands for all their sound. For hosts.
+// MuteOther mutes another participant's track until that participant unmutes it. An empty track ID
+// selects all of their audio tracks. It requires the host role.
 func (c *Client) MuteOther(ctx context.Context, participant, track string) error {
 	_, err := request[*wire.ModerateOK](ctx, c, &wire.Moderate{Action: wire.ActionMute, Participant: participant, Track: track})
 	return err
 }
 
-// WantData asks for data channels after the join: what Config.Data asks for at once. OpenData works when it has returned.
+// Data requests data channels (docs/reference/signaling.md). Limits().DataBytes shows whether the
+// server provides them.
 func (c *Client) WantData(ctx context.Context) error {
 	if c.Limits().DataBytes == 0 {
 		return ErrNoData
@@ -359,7 +392,7 @@ func (c *Client) WantData(ctx context.Context) error {
 	return err
 }
 
-// MuteData lets nothing of what somebody sends on data channels through, or everything again. For hosts.
+// MuteData blocks or unblocks a participant's data channel messages. It requires the host role.
 func (c *Client) MuteData(ctx context.Context, participant string, muted bool) error {
 	if muted {
 		return c.Moderate(ctx, wire.ActionMuteData, participant)
@@ -367,27 +400,29 @@ func (c *Client) MuteData(ctx context.Context, participant string, muted bool) e
 	return c.Moderate(ctx, wire.ActionUnmuteData, participant)
 }
 
-// Remove removes somebody from the meeting. For hosts.
+// Remove removes a participant from the meeting. It requires the host role.
 func (c *Client) Remove(ctx context.Context, participant string) error {
 	return c.Moderate(ctx, wire.ActionRemove, participant)
 }
 
-// StartRecording has the server record the meeting; hosts only. The event wire.Recording tells everybody.
+// StartRecording starts recording the meeting on the server. All participants receive a
+// wire.Recording event. It requires the host role.
 func (c *Client) StartRecording(ctx context.Context) error {
 	_, err := request[*wire.RecordStartOK](ctx, c, &wire.RecordStart{})
 	return err
 }
 
-// StopRecording ends the recording, and returns when it is on the server's disk; hosts only.
+// StopRecording stops the recording and returns once the server has written it to disk. It requires
+// the host role.
 func (c *Client) StopRecording(ctx context.Context) error {
 	_, err := request[*wire.RecordStopOK](ctx, c, &wire.RecordStop{})
 	return err
 }
 
-// Recording says whether the meeting is being recorded.
+// Recording returns the meeting's recording state.
 func (c *Client) Recording() wire.RecordingState { return c.room.recorded() }
 
-// Restart says that the client's network changed: an ICE restart follows (RFC 8445 §9).
+// Restart requests an ICE restart (RFC 8445 §9). Call it when the client's network has changed.
 func (c *Client) Restart(ctx context.Context) error {
 	_, err := request[*wire.RestartOK](ctx, c, &wire.Restart{})
 	return err
@@ -402,7 +437,7 @@ func request[R wire.Reply](ctx context.Context, c *Client, r wire.Request) (R, e
 	}
 	ok, is := reply.(R)
 	if !is {
-		return none, fmt.Errorf("client: %s answered by %s", r.Kind(), reply.Kind())
+		return none, fmt.Errorf("client: %s: unexpected reply %s", r.Kind(), reply.Kind())
 	}
 	return ok, nil
 }

@@ -17,36 +17,42 @@ const (
 	maxDataBytes = 256 << 10
 )
 
-// ErrNoData is the error of who has not asked for data channels, or may have none.
-var ErrNoData = errors.New("client: no data channels: Config.Data was not set and WantData not called, or the server has none for this participant")
+// ErrNoData means that the client has not requested data channels or is not allowed to use them.
+var ErrNoData = errors.New("client: data channels unavailable: not requested (Config.Data, WantData) or not allowed by the server")
 
-// ErrDataClosed is the error of a channel that was closed as it was opened.
-var ErrDataClosed = errors.New("client: the data channel was closed at once; if the server has refused it, the event wire.DataClosed says why")
+// ErrDataClosed means that a data channel was closed while it was being opened.
+var ErrDataClosed = errors.New("client: data channel closed while opening; if the server refused it, the wire.DataClosed event has the reason")
 
-// DataMessage is a message that somebody else has sent on a data channel.
+// DataMessage is a data channel message from another participant.
 type DataMessage struct {
-	From     string // participant id
+	From     string // sender's participant ID
 	Label    string
-	Protocol string // as the sender has given it
+	Protocol string // subprotocol that the sender specified
 	Text     bool
 	Data     []byte
 }
 
-// DataOptions say how a data channel carries messages (RFC 8831 §6.1). The zero value is reliable and in order.
+// DataOptions configures a data channel's delivery (RFC 8831 §6.1). The zero value is reliable and
+// ordered.
 type DataOptions struct {
 	Unordered bool
-	// Lossy sends a message again at most Retransmits times, or with a Lifetime for that long.
+	// Lossy selects partial reliability: a message is retransmitted at most Retransmits times or,
+	// if Lifetime is set, for at most that long.
 	Lossy       bool
 	Retransmits uint16
 	Lifetime    time.Duration
 	Protocol    string
 }
 
-// DataChannel carries messages to everybody else in the meeting who has data channels. Its methods may be called from any goroutine.
+// DataChannel sends messages to all other participants that use data channels. It is safe for
+// concurrent use.
 type DataChannel struct{ dc *webrtc.DataChannel }
 
-// OpenData opens a data channel of that label, and returns when it is open. Others hear of it with the first message. One that the
-// server refuses is open for a moment (RFC 8832 §6 has no other way to refuse than to close): it is ErrDataClosed if that is over already.
+// OpenData opens a data channel with the given label and returns once it is open. Other
+// participants see the channel when its first message arrives.
+//
+// The server can refuse a channel only by closing it (RFC 8832 §6), so a refused channel may be
+// open briefly. If it is already closed, OpenData returns ErrDataClosed.
 func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*DataChannel, error) {
 	if !c.cfg.Data && !c.wantsData.Load() || c.Limits().DataBytes == 0 {
 		return nil, ErrNoData
@@ -61,7 +67,7 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 	}
 	dc, err := c.media.pc.CreateDataChannel(label, init)
 	if err != nil {
-		return nil, fmt.Errorf("client: open a data channel: %w", err)
+		return nil, fmt.Errorf("client: open data channel: %w", err)
 	}
 	open, closed := make(chan struct{}), make(chan struct{})
 	dc.OnOpen(sync.OnceFunc(func() { close(open) }))
@@ -75,11 +81,11 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 		return nil, c.err
 	case <-ctx.Done():
 		_ = dc.Close()
-		return nil, fmt.Errorf("client: open a data channel: %w", ctx.Err())
+		return nil, fmt.Errorf("client: open data channel: %w", ctx.Err())
 	}
 }
 
-// Send sends bytes. It does not wait: Buffered says what has not left yet.
+// Send queues a binary message without blocking. Use Buffered to apply backpressure.
 func (d *DataChannel) Send(b []byte) error {
 	if err := d.dc.Send(b); err != nil {
 		return fmt.Errorf("client: %w", err)
@@ -87,7 +93,7 @@ func (d *DataChannel) Send(b []byte) error {
 	return nil
 }
 
-// SendText sends text.
+// SendText queues a text message without blocking.
 func (d *DataChannel) SendText(s string) error {
 	if err := d.dc.SendText(s); err != nil {
 		return fmt.Errorf("client: %w", err)
@@ -95,11 +101,11 @@ func (d *DataChannel) SendText(s string) error {
 	return nil
 }
 
-// Buffered is how many bytes have not left yet: more than a few hundred thousand mean that the server, or a slow receiver of a
-// reliable channel, holds them back.
+// Buffered returns the number of queued bytes. More than a few hundred kilobytes means that the
+// server, or a slow receiver of a reliable channel, is applying backpressure.
 func (d *DataChannel) Buffered() uint64 { return d.dc.BufferedAmount() }
 
-// Close ends the channel, and with it those on which others receive what was sent.
+// Close closes the channel and the corresponding channels of its receivers.
 func (d *DataChannel) Close() error {
 	if err := d.dc.Close(); err != nil {
 		return fmt.Errorf("client: %w", err)
@@ -107,9 +113,10 @@ func (d *DataChannel) Close() error {
 	return nil
 }
 
-// Data delivers what others send on data channels: of one channel in its order, if it has one. Who does not read holds the senders of
-// reliable channels back, until the server closes those (event wire.DataClosed). It is never closed; Done says when nothing comes any
-// more.
+// Data returns the channel of incoming data channel messages. Messages from an ordered data channel
+// arrive in order. If the caller does not read, senders on reliable channels are held back until
+// the server closes those channels (event wire.DataClosed). The returned channel is never closed;
+// use Done to detect the end.
 func (c *Client) Data() <-chan DataMessage { return c.data }
 
 // receiveData takes a channel of somebody else's messages: its protocol begins with whose they are.

@@ -2,20 +2,22 @@ package client
 
 import "github.com/sotto-edge/sotto/signaling/wire"
 
-// Event is what Events delivers: an event of the protocol as the server sent it (*wire.Joined, *wire.TrackAdded, *wire.ChatLine, …;
-// offers are answered and not shown), or one of the client's own, which are below.
+// Event is a value delivered by Client.Events: either a signaling event from the server
+// (*wire.Joined, *wire.TrackAdded, *wire.ChatLine, …) or one of the client events *Dropped,
+// *Resumed and *Transport. Offers are answered internally and are not delivered.
 type Event interface {
-	// Kind returns the event's name; those of the client's own begin with "client.".
+	// Kind returns the event's name. Names of client events start with "client.".
 	Kind() string
 }
 
-// Dropped says that the WebSocket is lost and is being taken up again. Media goes on.
+// Dropped reports that the WebSocket was lost and the client is reconnecting. Media continues.
 type Dropped struct{ Err error }
 
-// Resumed says that the WebSocket is back. Every event missed follows.
+// Resumed reports that the WebSocket has reconnected. All missed events follow.
 type Resumed struct{ Attempts int }
 
-// Transport says how the media transport fares, as the client itself sees it; *wire.Media is the server's view.
+// Transport reports the state of the media transport as the client sees it. *wire.Media is the
+// server's view.
 type Transport struct{ State wire.MediaState }
 
 // Kind implements Event.

@@ -10,8 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Two participants of one meeting: Ann speaks, Bob hears her. With an appliance at hand, URL and TLS are its own, and
-// client.OpenMeeting needs its owner token from another machine.
+// Two participants join one meeting: Ann publishes audio and Bob receives it. To use a running
+// server, set URL and TLS for it and pass its owner token to client.OpenMeeting.
 func ExampleJoin() {
 	server, err := startServer(slog.New(slog.DiscardHandler), nil)
 	if err != nil {

@@ -10,59 +10,63 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// SetDoor says who may come into the room from now on. For hosts.
+// SetDoor sets the room's admission policy (lobby and lock). It requires the host role.
 func (c *Client) SetDoor(ctx context.Context, d wire.Door) error {
 	_, err := request[*wire.SetDoorOK](ctx, c, &wire.SetDoor{Door: d})
 	return err
 }
 
-// SetMetadata keeps a text with the room that the programs in it read: *wire.MetadataChanged. For hosts.
+// SetMetadata stores application-defined text with the room. Participants receive it in a
+// *wire.MetadataChanged event. It requires the host role.
 func (c *Client) SetMetadata(ctx context.Context, text string) error {
 	_, err := request[*wire.SetMetadataOK](ctx, c, &wire.SetMetadata{Text: text})
 	return err
 }
 
-// Admit lets those in who have knocked, or everybody who waits if none is named. *wire.Knocked and Waiting say who they are. For hosts.
+// Admit admits participants from the lobby by knock ID, or all of them if no ID is given. The IDs
+// come from *wire.Knocked events and from Waiting. It requires the host role.
 func (c *Client) Admit(ctx context.Context, knocks ...string) error {
 	_, err := request[*wire.AdmitOK](ctx, c, &wire.Admit{Knocks: knocks})
 	return err
 }
 
-// TurnAway is Admit for those who are not to come in.
+// TurnAway denies entry to participants in the lobby. Its arguments are those of Admit.
 func (c *Client) TurnAway(ctx context.Context, knocks ...string) error {
 	_, err := request[*wire.AdmitOK](ctx, c, &wire.Admit{Knocks: knocks, Refuse: true})
 	return err
 }
 
-// Moderate does something about a participant, or, where the action allows it, about everybody else if none is named. For hosts.
+// Moderate applies a moderation action to a participant. If participant is empty and the action
+// allows it, the action applies to all other participants. It requires the host role.
 func (c *Client) Moderate(ctx context.Context, a wire.Action, participant string) error {
 	_, err := request[*wire.ModerateOK](ctx, c, &wire.Moderate{Action: a, Participant: participant})
 	return err
 }
 
-// OpenBreakouts makes breakout rooms and has people go there; after a while everybody is called back, or, if it is 0, by CloseBreakouts.
-// For hosts.
+// OpenBreakouts creates breakout rooms and sends the assigned participants to them. The rooms close
+// after the duration life or, if it is 0, when CloseBreakouts is called. It requires the host role.
 func (c *Client) OpenBreakouts(ctx context.Context, life time.Duration, rooms ...wire.BreakoutPlan) error {
 	_, err := request[*wire.BreakoutOpenOK](ctx, c, &wire.BreakoutOpen{Rooms: rooms, Seconds: int(life / time.Second)})
 	return err
 }
 
-// CloseBreakouts calls everybody back, after a while or at once. For hosts.
+// CloseBreakouts returns all participants to the main room after the given delay, which may be 0.
+// It requires the host role.
 func (c *Client) CloseBreakouts(ctx context.Context, after time.Duration) error {
 	_, err := request[*wire.BreakoutCloseOK](ctx, c, &wire.BreakoutClose{Seconds: int(after / time.Second)})
 	return err
 }
 
-// Announce is Chat to all breakout rooms and the main one. For hosts.
+// Announce sends a chat message to the main room and all breakout rooms. It requires the host role.
 func (c *Client) Announce(ctx context.Context, text string) error {
 	_, err := request[*wire.ChatOK](ctx, c, &wire.Chat{Text: text, Everywhere: true})
 	return err
 }
 
-// Waiting returns who waits in the lobby, as hosts know it.
+// Waiting returns the participants in the lobby. Only hosts receive this list.
 func (c *Client) Waiting() []wire.Knocker { return c.room.waiting() }
 
-// Pass returns what lets one back in when the seat was lost: for Config.Pass. It is secret.
+// Pass returns the rejoin token, to be used as Config.Pass if the session is lost. Keep it secret.
 func (c *Client) Pass() string {
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
@@ -77,11 +81,11 @@ func (l *link) knock(ctx context.Context, conn *websocket.Conn, r *wire.Join) (w
 	for {
 		_, text, err := conn.Read(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("client: in the lobby: %w", err)
+			return nil, fmt.Errorf("client: wait in lobby: %w", err)
 		}
 		f, err := wire.DecodeServer(text)
 		if err != nil {
-			return nil, fmt.Errorf("client: in the lobby: %w", err)
+			return nil, fmt.Errorf("client: wait in lobby: %w", err)
 		}
 		e, ok := f.Event.(*wire.Lobby)
 		switch {

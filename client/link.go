@@ -81,7 +81,7 @@ func (l *link) open(ctx context.Context, r *wire.Join) (*wire.JoinOK, error) {
 	joined, ok := reply.(*wire.JoinOK)
 	if !ok {
 		_ = conn.CloseNow()
-		return nil, fmt.Errorf("client: join answered by %s", reply.Kind())
+		return nil, fmt.Errorf("client: join: unexpected reply %s", reply.Kind())
 	}
 	l.session, l.secret = joined.Session, joined.ResumeToken
 	l.window = time.Duration(joined.ResumeWindowMs) * time.Millisecond
@@ -136,7 +136,7 @@ func (l *link) first(ctx context.Context, conn *websocket.Conn, r wire.Request) 
 		return nil, fmt.Errorf("client: %s: %w", r.Kind(), err)
 	}
 	if f.Reply == nil || f.Re != id {
-		return nil, fmt.Errorf("client: %s answered by %s", r.Kind(), f.Kind)
+		return nil, fmt.Errorf("client: %s: unexpected reply %s", r.Kind(), f.Kind)
 	}
 	if failure, ok := f.Reply.(*wire.Failure); ok {
 		return nil, fmt.Errorf("client: %s: %w", r.Kind(), &failure.Error)
@@ -165,7 +165,7 @@ func (l *link) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		l.c.log.Info("client: resumed", slog.Int("attempts", attempts))
+		l.c.log.Info("client: session resumed", slog.Int("attempts", attempts))
 	}
 }
 
@@ -190,7 +190,7 @@ func (l *link) read(ctx context.Context) error {
 		switch last := l.lastSeq.Load(); {
 		case f.Seq <= last: // seen before the connection broke
 		case f.Seq > last+1:
-			return fmt.Errorf("client: event %d follows event %d", f.Seq, last)
+			return fmt.Errorf("client: event sequence gap: got %d after %d", f.Seq, last)
 		default:
 			l.happened(f.Event)
 			l.lastSeq.Store(f.Seq)
@@ -216,7 +216,7 @@ func verdict(err error) error {
 	case wire.CloseExpired:
 		return ErrSeatLost
 	case wire.CloseViolation, wire.CloseTooBig:
-		return fmt.Errorf("client: cut by the server: %w", err)
+		return fmt.Errorf("client: connection closed by the server: %w", err)
 	}
 	return nil
 }
@@ -260,7 +260,7 @@ func (l *link) replied(id int64, r wire.Reply) {
 	failure, failed := r.(*wire.Failure)
 	switch {
 	case waiting == nil && failed:
-		l.c.log.Warn("client: refused", slog.Int64("id", id), slog.Any("error", &failure.Error))
+		l.c.log.Warn("client: request rejected", slog.Int64("id", id), slog.Any("error", &failure.Error))
 	case waiting == nil:
 	case failed:
 		waiting.reply <- result{err: &failure.Error}
@@ -338,7 +338,7 @@ func (l *link) write(conn *websocket.Conn, frame []byte) {
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	if err := conn.Write(ctx, websocket.MessageText, frame); err != nil {
-		l.c.log.Debug("client: write", slog.Any("error", err))
+		l.c.log.Debug("client: WebSocket write failed", slog.Any("error", err))
 	}
 }
 

@@ -24,7 +24,7 @@ const frameMTU = 1150
 // queuedFeedback is how much RTCP about one track waits for a reader.
 const queuedFeedback = 256
 
-// LocalTrack is one publication of the client.
+// LocalTrack is a track that the client publishes.
 type LocalTrack struct {
 	source wire.Source
 	codec  codec
@@ -50,12 +50,12 @@ func newLocalTrack(p Publication) (*LocalTrack, error) {
 	}
 	k, ok := known[name]
 	if !ok || sound != (k.kind() == webrtc.RTPCodecTypeAudio) {
-		return nil, fmt.Errorf("client: codec %q is not for %s", p.Codec, p.Source)
+		return nil, fmt.Errorf("client: codec %q is not supported for source %s", p.Codec, p.Source)
 	}
 	return &LocalTrack{source: p.Source, codec: k, keys: make(chan struct{}, 1), feedback: newQueue[rtcp.Packet](queuedFeedback)}, nil
 }
 
-// ID returns the track's id, empty until the server has given it one.
+// ID returns the track ID, or "" until the server has assigned one.
 func (t *LocalTrack) ID() string {
 	if id := t.id.Load(); id != nil {
 		return *id
@@ -63,17 +63,19 @@ func (t *LocalTrack) ID() string {
 	return ""
 }
 
-// Source returns what the track shows.
+// Source returns the track's source, such as the camera or the microphone.
 func (t *LocalTrack) Source() wire.Source { return t.source }
 
-// KeyFrames delivers the receivers' wish for a key frame. Several become one.
+// KeyFrames returns a channel that signals key frame requests from subscribers. Pending requests
+// are coalesced.
 func (t *LocalTrack) KeyFrames() <-chan struct{} { return t.keys }
 
-// Feedback delivers the RTCP packets that name the track's streams: what receivers miss, reports, transport-wide feedback. It is
-// closed when the track ends. The interceptors have acted on them already.
+// Feedback returns the channel of RTCP packets about the track: NACKs, receiver reports and
+// transport-wide feedback. The client's interceptors have already processed them. The channel is
+// closed when the track ends.
 func (t *LocalTrack) Feedback() <-chan rtcp.Packet { return t.feedback.ch }
 
-// Layers returns how many layers there are: 0 before the track is negotiated, 1 without simulcast.
+// Layers returns the number of layers: 0 until the track is negotiated, and 1 without simulcast.
 func (t *LocalTrack) Layers() int {
 	if b := t.bound.Load(); b != nil {
 		return len(b.layers)
@@ -81,8 +83,9 @@ func (t *LocalTrack) Layers() int {
 	return 0
 }
 
-// Wanted returns how many layers, from the lowest, anybody can make use of now: those above need not be encoded, and are not sent.
-// Events delivers a *wire.Demand when it changes; who sends a layer again begins with a key frame.
+// Wanted returns the number of layers, counted from the lowest, that subscribers currently need.
+// Higher layers are not sent and need not be encoded. A *wire.Demand event reports each change. A
+// layer that resumes must start with a key frame.
 func (t *LocalTrack) Wanted() int {
 	if n := int(t.wanted.Load()); n > 0 {
 		return min(n, t.Layers())
@@ -90,7 +93,7 @@ func (t *LocalTrack) Wanted() int {
 	return t.Layers()
 }
 
-// SSRCs returns the streams of the track, those of retransmission left out, lowest resolution first.
+// SSRCs returns the track's SSRCs, lowest resolution first, without the RTX SSRCs.
 func (t *LocalTrack) SSRCs() []uint32 {
 	b := t.bound.Load()
 	if b == nil {
@@ -103,7 +106,7 @@ func (t *LocalTrack) SSRCs() []uint32 {
 	return out
 }
 
-// ExtensionID returns the id of a header extension in the track's packets, 0 if it is not negotiated.
+// ExtensionID returns the ID of an RTP header extension, or 0 if it was not negotiated.
 func (t *LocalTrack) ExtensionID(uri string) uint8 {
 	if b := t.bound.Load(); b != nil {
 		return b.ids[uri]
@@ -111,20 +114,22 @@ func (t *LocalTrack) ExtensionID(uri string) uint8 {
 	return 0
 }
 
-// WriteRTP sends one packet. Its sequence number, timestamp, marker, extensions and payload are the caller's; SSRC and payload type
-// are set here. Until the media is connected packets are dropped without an error.
+// WriteRTP sends one RTP packet. The caller sets the sequence number, timestamp, marker, extensions
+// and payload; WriteRTP sets the SSRC and payload type. Until media is connected, packets are
+// dropped without an error.
 func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 
-// WriteLayer sends one packet of a simulcast layer, of which 0 is the lowest. Each layer has its own sequence numbers; its packets
-// name it, and the m-line, in their extensions (RFC 8852 §3.1, RFC 9143 §9.2). What nobody wants (Wanted) is dropped without an error,
-// and the layer's numbers go on without a gap when it is wanted again.
+// WriteLayer sends one RTP packet on a simulcast layer, where 0 is the lowest. Each layer has its
+// own sequence numbers, and its packets carry the RID and MID header extensions (RFC 8852 §3.1,
+// RFC 9143 §9.2). Packets for a layer that is not needed (see Wanted) are dropped without an error,
+// and leave no gap in the sequence numbers when the layer resumes.
 func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
 	b := t.bound.Load()
 	if b == nil {
 		return nil
 	}
 	if layer < 0 || layer >= len(b.layers) {
-		return fmt.Errorf("client: %s has %d layers", t.source, len(b.layers))
+		return fmt.Errorf("client: layer out of range: %s has %d layers", t.source, len(b.layers))
 	}
 	if n := int(t.wanted.Load()); n > 0 && layer >= n {
 		b.numbers[layer].skip(t)
@@ -148,7 +153,7 @@ func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
 	return nil
 }
 
-// WriteFrame sends one encoded frame, cut into packets, that lasts so long.
+// WriteFrame packetizes and sends one encoded frame with the given duration.
 func (t *LocalTrack) WriteFrame(frame []byte, lasts time.Duration) error {
 	t.mu.Lock()
 	if t.packetize == nil {
@@ -227,7 +232,7 @@ func (b *binding) carry(m *media, mid string, t *LocalTrack, rids []string) (*bi
 	}
 	i := slices.IndexFunc(m.pc.GetTransceivers(), func(x *webrtc.RTPTransceiver) bool { return x.Mid() == mid })
 	if i < 0 {
-		return nil, fmt.Errorf("no transceiver for section %s", mid)
+		return nil, fmt.Errorf("no transceiver for m-section %s", mid)
 	}
 	x := m.pc.GetTransceivers()[i]
 	if err := x.SetCodecPreferences(t.codec.preference()); err != nil {
@@ -283,7 +288,7 @@ func newBinding(m *media, x *webrtc.RTPTransceiver, t *LocalTrack, rids []string
 		return nil, err
 	}
 	if x.Sender() != b.sender {
-		return nil, fmt.Errorf("section %s did not get the sender that was made for it", b.mid)
+		return nil, fmt.Errorf("m-section %s is bound to an unexpected sender", b.mid)
 	}
 	for _, l := range b.layers[1:] {
 		if err := b.sender.AddEncoding(l); err != nil {

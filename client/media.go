@@ -182,7 +182,7 @@ func (m *media) connected(ctx context.Context) error {
 		case webrtc.PeerConnectionStateConnected:
 			return nil
 		case webrtc.PeerConnectionStateFailed:
-			return errors.New("client: no way to the server was found, or DTLS failed")
+			return errors.New("client: media connection failed (ICE or DTLS)")
 		case webrtc.PeerConnectionStateClosed:
 			<-m.c.done
 			return m.c.err
@@ -209,7 +209,7 @@ func (m *media) add(p Publication) (*LocalTrack, error) {
 		return nil, ErrClosed
 	}
 	if m.locals[p.Source] != nil {
-		return nil, fmt.Errorf("client: %s is published already", p.Source)
+		return nil, fmt.Errorf("client: %s is already published", p.Source)
 	}
 	m.locals[p.Source] = t
 	return t, nil
@@ -255,7 +255,7 @@ func (m *media) negotiate(ctx context.Context) {
 		switch {
 		case err == nil, ctx.Err() != nil:
 		case errors.As(err, &refused) && (refused.Code == wire.StaleOffer || refused.Code == wire.SessionGone):
-			m.c.log.Info("client: answer came late", slog.Int("offer", o.Number), slog.Any("error", err))
+			m.c.log.Info("client: stale answer rejected", slog.Int("offer", o.Number), slog.Any("error", err))
 		default: // without an answer the server has nothing more to say
 			m.c.log.Error("client: negotiation failed", slog.Int("offer", o.Number), slog.Any("error", err))
 			m.c.link.abort(fmt.Errorf("client: offer %d: %w", o.Number, err), true)
@@ -274,17 +274,17 @@ func (m *media) answer(ctx context.Context, o *wire.Offer) error {
 	}
 	offer := webrtc.SessionDescription{Type: webrtc.SDPTypeOffer, SDP: o.SDP}
 	if err := m.pc.SetRemoteDescription(offer); err != nil {
-		return fmt.Errorf("set the offer: %w", err)
+		return fmt.Errorf("set remote description: %w", err)
 	}
 	if err := m.attach(o); err != nil {
 		return err
 	}
 	answer, err := m.pc.CreateAnswer(nil)
 	if err != nil {
-		return fmt.Errorf("make the answer: %w", err)
+		return fmt.Errorf("create answer: %w", err)
 	}
 	if err := m.pc.SetLocalDescription(answer); err != nil {
-		return fmt.Errorf("set the answer: %w", err)
+		return fmt.Errorf("set local description: %w", err)
 	}
 	// Candidates are not waited for: the server sends to where authenticated checks come from (decision 4).
 	_, err = request[*wire.AnswerOK](ctx, m.c, &wire.Answer{Number: o.Number, SDP: onlySending(answer.SDP)})
@@ -310,7 +310,7 @@ func (m *media) attach(o *wire.Offer) error {
 	var parsed sdp.SessionDescription
 	err := parsed.UnmarshalString(o.SDP)
 	if err != nil {
-		return fmt.Errorf("read the offer: %w", err)
+		return fmt.Errorf("parse offer: %w", err)
 	}
 	for i, section := range o.Sections {
 		b := m.bound[section.MID]
@@ -330,7 +330,7 @@ func (m *media) attach(o *wire.Offer) error {
 			t.id.CompareAndSwap(nil, &section.Track) // the reply to publish, which is right in any case, may be taken later than a demand
 		}
 		if i >= len(parsed.MediaDescriptions) {
-			return fmt.Errorf("the offer has %d m-lines and %d sections", len(parsed.MediaDescriptions), len(o.Sections))
+			return fmt.Errorf("offer has %d m-lines but describes %d sections", len(parsed.MediaDescriptions), len(o.Sections))
 		}
 		if m.bound[section.MID], err = b.carry(m, section.MID, t, layers(parsed.MediaDescriptions[i].Attributes)); err != nil {
 			return fmt.Errorf("%s: %w", section.Source, err)
@@ -381,7 +381,7 @@ func (m *media) bind(list []wire.Slot) {
 	}
 }
 
-// WriteRTCP sends RTCP of the caller's own making.
+// WriteRTCP sends RTCP packets built by the caller.
 func (c *Client) WriteRTCP(packets ...rtcp.Packet) error {
 	if err := c.media.pc.WriteRTCP(packets); err != nil {
 		return fmt.Errorf("client: %w", err)
@@ -389,8 +389,8 @@ func (c *Client) WriteRTCP(packets ...rtcp.Packet) error {
 	return nil
 }
 
-// Slots returns the SSRC of each m-line in which the server may send, by the m-line's mid. It never changes while the client lives,
-// but there may be more of them later.
+// Slots returns the SSRC of each m-section in which the server may send, keyed by MID. A slot's
+// SSRC never changes, but slots may be added later.
 func (c *Client) Slots() map[string]uint32 {
 	c.media.mu.Lock()
 	defer c.media.mu.Unlock()

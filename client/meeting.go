@@ -17,8 +17,8 @@ import (
 // maxBody bounds what is read of an HTTP answer.
 const maxBody = 64 << 10
 
-// OpenMeeting makes a new room. Who may: anybody on the server's own machine; elsewhere bearer must be the owner token, or one that
-// the admin API made.
+// OpenMeeting creates a room. The bearer is the owner token or a token issued by the admin API. It
+// may be empty if the server trusts loopback clients and the caller is one.
 func OpenMeeting(ctx context.Context, server string, cfg *tls.Config, bearer string) (wire.Meeting, error) {
 	transport := &http.Transport{TLSClientConfig: cfg}
 	defer transport.CloseIdleConnections()
@@ -27,7 +27,7 @@ func OpenMeeting(ctx context.Context, server string, cfg *tls.Config, bearer str
 	return m, err
 }
 
-// FindRoom returns the id of the room that a short code stands for.
+// FindRoom resolves a short meeting code to a room ID.
 func FindRoom(ctx context.Context, server string, cfg *tls.Config, code string) (string, error) {
 	transport := &http.Transport{TLSClientConfig: cfg}
 	defer transport.CloseIdleConnections()
@@ -63,17 +63,17 @@ func post(ctx context.Context, client *http.Client, target, bearer string, body,
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
 	if err != nil {
-		return fmt.Errorf("client: read the answer of %s: %w", r.URL.Path, err)
+		return fmt.Errorf("client: read response from %s: %w", r.URL.Path, err)
 	}
 	if resp.StatusCode >= 400 {
 		var refusal wire.HTTPError
 		if json.Unmarshal(answer, &refusal) == nil && refusal.Error.Code != "" {
 			return fmt.Errorf("client: %w", &refusal.Error)
 		}
-		return fmt.Errorf("client: %s answers %s", r.URL.Path, resp.Status)
+		return fmt.Errorf("client: %s returned %s", r.URL.Path, resp.Status)
 	}
 	if err := json.Unmarshal(answer, out); err != nil {
-		return fmt.Errorf("client: the answer of %s: %w", r.URL.Path, err)
+		return fmt.Errorf("client: decode response from %s: %w", r.URL.Path, err)
 	}
 	return nil
 }

@@ -201,7 +201,7 @@ func (c *Client) subscribeAll(ctx context.Context) {
 		}
 		if fresh := c.room.takeFresh(); len(fresh) > 0 {
 			if _, err := c.Subscribe(ctx, fresh...); err != nil && ctx.Err() == nil {
-				c.log.Warn("client: subscribe", slog.Any("error", err), slog.Int("tracks", len(fresh)))
+				c.log.Warn("client: automatic subscribe failed", slog.Any("error", err), slog.Int("tracks", len(fresh)))
 			}
 		}
 	}

@@ -19,40 +19,41 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Stream is one track of somebody else, as long as it plays in one slot.
+// Stream is a remote track, for as long as the server forwards it in one slot.
 type Stream struct {
-	// Track and Participant say what plays and whose it is, as it was when it began to play.
+	// Track and Participant describe the track and its publisher as of the start of the stream.
 	Track       wire.Track
 	Participant string
-	// MID is the slot's m-line.
+	// MID identifies the slot's m-section.
 	MID string
 
 	slot    *slot
 	packets *queue[Packet]
 }
 
-// Packet is one RTP packet of a Stream. SSRC, sequence numbers and timestamps are those of the slot: they go on without a break
-// when the slot shows another track.
+// Packet is one RTP packet of a Stream. Its SSRC, sequence number and timestamp belong to the slot,
+// and stay continuous when the slot switches to another track.
 type Packet struct {
 	*rtp.Packet
-	// Arrived is when the client had it in hand.
+	// Arrived is the time at which the client received the packet.
 	Arrived time.Time
-	// Repaired says that it came by retransmission (RFC 4588), out of order.
+	// Repaired reports whether the packet is a retransmission (RFC 4588), delivered out of order.
 	Repaired bool
 }
 
-// Packets delivers the packets of the track. It is closed when the slot shows something else, or nothing. Who does not keep up
-// loses the oldest: Dropped counts them. At a change of tracks, a packet or two may come under the other one: the signaling and
-// the media do not travel together.
+// Packets returns the channel of the track's packets. It is closed when the slot is cleared or
+// switches to another track. If the reader falls behind, the oldest packets are dropped and counted
+// in Dropped. Because signaling and media travel separately, a packet or two may be attributed to
+// the wrong track around a switch.
 func (s *Stream) Packets() <-chan Packet { return s.packets.ch }
 
-// Dropped returns how many packets were not read in time.
+// Dropped returns the number of packets dropped because the reader fell behind.
 func (s *Stream) Dropped() int64 { return s.packets.dropped.Load() }
 
-// SSRC returns the slot's SSRC, 0 before its first use.
+// SSRC returns the slot's SSRC, or 0 before the slot's first use.
 func (s *Stream) SSRC() uint32 { return s.slot.ssrc.Load() }
 
-// RequestKeyFrame asks for a key frame (RFC 4585 §6.3.1).
+// RequestKeyFrame sends a picture loss indication (RFC 4585 §6.3.1).
 func (s *Stream) RequestKeyFrame() error {
 	return s.slot.m.c.WriteRTCP(&rtcp.PictureLossIndication{MediaSSRC: s.SSRC()})
 }
@@ -230,7 +231,7 @@ func (s *slot) ask(seqs []uint16) (next int64) {
 	if len(seqs) > 0 {
 		err := s.m.c.WriteRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc.Load(), Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
 		if err != nil {
-			s.m.c.log.Debug("client: ask for packets", slog.Any("error", err))
+			s.m.c.log.Debug("client: sending NACK failed", slog.Any("error", err))
 		}
 	}
 	return next
