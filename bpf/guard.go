@@ -34,7 +34,7 @@ type Guard struct {
 func NewGuard(cfg GuardConfig) (*Guard, error) {
 	spec, err := loadGuard()
 	if err != nil {
-		return nil, fmt.Errorf("bpf: read the guard: %w", err)
+		return nil, fmt.Errorf("bpf: parse packet filter object: %w", err)
 	}
 	for name, most := range map[string]int{
 		"guarded": cfg.Ports, "sessions": cfg.Sessions, "sources": cfg.Sources, "networks": 1 + len(cfg.Allow) + len(cfg.Deny),
@@ -43,10 +43,10 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 	}
 	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]link.Link{}}
 	if err := spec.Variables["burst_time"].Set(uint64(g.packet) * uint64(cfg.Burst-1)); err != nil {
-		return nil, fmt.Errorf("bpf: set up the guard: %w", err)
+		return nil, fmt.Errorf("bpf: configure packet filter: %w", err)
 	}
 	if err := spec.LoadAndAssign(&g.objects, nil); err != nil {
-		return nil, fmt.Errorf("bpf: load the guard: %w", err)
+		return nil, fmt.Errorf("bpf: load packet filter: %w", err)
 	}
 	// By number, the latter counts. The first is there so that a network of IPv6 which has the mapped addresses in it, "::/0", has none of IPv4.
 	for verdict, networks := range [][]netip.Prefix{{netip.PrefixFrom(netip.IPv4Unspecified(), 0)}, cfg.Allow, cfg.Deny} {
@@ -59,7 +59,7 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 			key := guardNetwork{Bits: uint32(bits)}
 			key.Addr.Word = words(p.Addr())
 			if err := g.objects.Networks.Put(key, uint8(verdict)); err != nil {
-				return nil, errors.Join(fmt.Errorf("bpf: enter network %s: %w", p, err), g.Close())
+				return nil, errors.Join(fmt.Errorf("bpf: add network %s: %w", p, err), g.Close())
 			}
 		}
 	}
@@ -73,7 +73,7 @@ func (g *Guard) Attach(index int) error {
 	}
 	l, err := link.AttachTCX(link.TCXOptions{Interface: index, Program: g.objects.GuardTcx, Attach: ebpf.AttachTCXIngress, Anchor: link.Head()})
 	if err != nil {
-		return fmt.Errorf("bpf: attach the guard to interface %d: %w", index, err)
+		return fmt.Errorf("bpf: attach packet filter to interface %d: %w", index, err)
 	}
 	g.links[index] = l
 	return nil
@@ -92,7 +92,7 @@ func (g *Guard) Watch(local netip.AddrPort, media bool) error {
 		at.PacketTime, at.Media = at.PacketTime/mediaShare, 1
 	}
 	if err := g.objects.Guarded.Put(port(local), at); err != nil {
-		return fmt.Errorf("bpf: guard %s: %w", local, err)
+		return fmt.Errorf("bpf: start filtering %s: %w", local, err)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (g *Guard) Watch(local netip.AddrPort, media bool) error {
 // Unwatch lets everything through to a port again.
 func (g *Guard) Unwatch(local netip.AddrPort) error {
 	if err := g.objects.Guarded.Delete(port(local)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
-		return fmt.Errorf("bpf: open %s: %w", local, err)
+		return fmt.Errorf("bpf: stop filtering %s: %w", local, err)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func port(local netip.AddrPort) guardPort {
 // Admit lets everything through that a client sends to a guarded port; at that of media to whichever address, where server has none.
 func (g *Guard) Admit(client, server netip.AddrPort) error {
 	if err := g.objects.Sessions.Put(session(client, server), uint8(1)); err != nil {
-		return fmt.Errorf("bpf: admit a session: %w", err)
+		return fmt.Errorf("bpf: add session to packet filter: %w", err)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (g *Guard) Admit(client, server netip.AddrPort) error {
 // Forget makes a stranger of a client.
 func (g *Guard) Forget(client, server netip.AddrPort) error {
 	if err := g.objects.Sessions.Delete(session(client, server)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
-		return fmt.Errorf("bpf: forget a session: %w", err)
+		return fmt.Errorf("bpf: remove session from packet filter: %w", err)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (g *Guard) Verdicts() (map[string]uint64, error) {
 // Close takes the guard off all interfaces. It may be called twice.
 func (g *Guard) Close() error {
 	if err := errors.Join(detach(g.links), g.objects.Close()); err != nil {
-		return fmt.Errorf("bpf: close the guard: %w", err)
+		return fmt.Errorf("bpf: close packet filter: %w", err)
 	}
 	return nil
 }

@@ -49,14 +49,14 @@ type Relay struct {
 func NewRelay(keys int) (*Relay, error) {
 	spec, err := loadRelay()
 	if err != nil {
-		return nil, fmt.Errorf("bpf: read the relay: %w", err)
+		return nil, fmt.Errorf("bpf: parse relay object: %w", err)
 	}
 	spec.Maps["flows"].MaxEntries = uint32(keys)
 	spec.Maps["traffic"].MaxEntries = uint32(keys)
 	spec.Maps["neighbours"].MaxEntries = uint32(keys + 1)
 	r := &Relay{links: map[int]link.Link{}, early: map[int]link.Link{}}
 	if err := spec.LoadAndAssign(&r.objects, nil); err != nil {
-		return nil, fmt.Errorf("bpf: load the relay: %w", err)
+		return nil, fmt.Errorf("bpf: load relay: %w", err)
 	}
 	return r, nil
 }
@@ -68,7 +68,7 @@ func (r *Relay) Attach(index int) error {
 	}
 	l, err := link.AttachTCX(link.TCXOptions{Interface: index, Program: r.objects.RelayTcx, Attach: ebpf.AttachTCXIngress})
 	if err != nil {
-		return fmt.Errorf("bpf: attach the relay to interface %d: %w", index, err)
+		return fmt.Errorf("bpf: attach relay (TCX) to interface %d: %w", index, err)
 	}
 	r.links[index] = l
 	return nil
@@ -78,14 +78,14 @@ func (r *Relay) Attach(index int) error {
 // again. own is the interface's hardware address. Drivers may refuse.
 func (r *Relay) AttachEarly(index int, own [6]byte) error {
 	if err := r.objects.Devices.Put(uint32(index), relayDevice{Addr: own}); err != nil {
-		return fmt.Errorf("bpf: enter interface %d: %w", index, err)
+		return fmt.Errorf("bpf: add interface %d: %w", index, err)
 	}
 	if r.early[index] != nil {
 		return nil
 	}
 	l, err := link.AttachXDP(link.XDPOptions{Interface: index, Program: r.objects.RelayXdp, Flags: link.XDPDriverMode})
 	if err != nil {
-		return fmt.Errorf("bpf: attach the relay to the driver of interface %d: %w", index, err)
+		return fmt.Errorf("bpf: attach relay (XDP) to interface %d: %w", index, err)
 	}
 	r.early[index] = l
 	return nil
@@ -125,7 +125,7 @@ func (r *Relay) Resolve(row uint32, h Hop) error {
 		n.Ready = 1
 	}
 	if err := r.objects.Neighbours.Put(row, n); err != nil {
-		return fmt.Errorf("bpf: enter a neighbour: %w", err)
+		return fmt.Errorf("bpf: add neighbour: %w", err)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (r *Relay) Keys() ([]Key, error) {
 // Put enters a key or gives it another way.
 func (r *Relay) Put(k Key, w Way) error {
 	if err := r.objects.Flows.Put(k.wire(), w.wire()); err != nil {
-		return fmt.Errorf("bpf: enter a flow: %w", err)
+		return fmt.Errorf("bpf: add flow: %w", err)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (r *Relay) Put(k Key, w Way) error {
 // Delete forgets a key: no packet is relayed by it that comes in later.
 func (r *Relay) Delete(k Key) error {
 	if err := r.objects.Flows.Delete(k.wire()); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
-		return fmt.Errorf("bpf: forget a flow: %w", err)
+		return fmt.Errorf("bpf: delete flow: %w", err)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (r *Relay) Delete(k Key) error {
 // Clear sets what was counted in a slot to zero.
 func (r *Relay) Clear(slot uint32) error {
 	if err := r.objects.Traffic.Put(slot, relayTraffic{}); err != nil {
-		return fmt.Errorf("bpf: clear a count: %w", err)
+		return fmt.Errorf("bpf: reset flow counters: %w", err)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (r *Relay) Clear(slot uint32) error {
 func (r *Relay) Traffic(slot uint32) (Traffic, error) {
 	var t relayTraffic
 	if err := r.objects.Traffic.Lookup(slot, &t); err != nil {
-		return Traffic{}, fmt.Errorf("bpf: read a count: %w", err)
+		return Traffic{}, fmt.Errorf("bpf: read flow counters: %w", err)
 	}
 	return Traffic{Packets: t.Packets, Bytes: t.Bytes}, nil
 }
@@ -217,7 +217,7 @@ func tally(m *ebpf.Map, names []string) (map[string]uint64, error) {
 // Close takes the relay off all interfaces and gives its maps back. It may be called twice.
 func (r *Relay) Close() error {
 	if err := errors.Join(detach(r.early), detach(r.links), r.objects.Close()); err != nil {
-		return fmt.Errorf("bpf: close the relay: %w", err)
+		return fmt.Errorf("bpf: close relay: %w", err)
 	}
 	return nil
 }

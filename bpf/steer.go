@@ -22,7 +22,7 @@ type Steering struct {
 func NewSteering(group []*udp.Socket, peers int) (*Steering, error) {
 	spec, err := loadSteer()
 	if err != nil {
-		return nil, fmt.Errorf("bpf: read the steering: %w", err)
+		return nil, fmt.Errorf("bpf: parse steering object: %w", err)
 	}
 	var queues []int
 	for _, s := range group {
@@ -40,16 +40,16 @@ func NewSteering(group []*udp.Socket, peers int) (*Steering, error) {
 		"patient": patient, "patterns": uint32(len(udp.Patient)), "sockets": uint32(len(group)), "queues_each": uint32(len(queues) / len(group)),
 	} {
 		if err := spec.Variables[name].Set(value); err != nil {
-			return nil, fmt.Errorf("bpf: set up the steering: %w", err)
+			return nil, fmt.Errorf("bpf: configure steering program: %w", err)
 		}
 	}
 	s := &Steering{entered: map[netip.AddrPort]int{}}
 	if err := spec.LoadAndAssign(&s.objects, nil); err != nil {
-		return nil, fmt.Errorf("bpf: load the steering: %w", err)
+		return nil, fmt.Errorf("bpf: load steering program: %w", err)
 	}
 	for i, fd := range queues {
 		if err := s.objects.Queues.Put(uint32(i), uint64(fd)); err != nil {
-			return nil, errors.Join(fmt.Errorf("bpf: enter a socket: %w", err), s.Close())
+			return nil, errors.Join(fmt.Errorf("bpf: add socket to steering map: %w", err), s.Close())
 		}
 	}
 	if err := group[0].Choose(s.objects.SteerMedia.FD()); err != nil {
@@ -69,7 +69,7 @@ func (s *Steering) Steer(rows []udp.Steered) (int, error) {
 			continue
 		}
 		if err := s.objects.Peers.Delete(peer(a)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
-			return len(s.entered), fmt.Errorf("bpf: forget a peer: %w", err)
+			return len(s.entered), fmt.Errorf("bpf: remove peer from steering map: %w", err)
 		}
 		delete(s.entered, a)
 	}
@@ -82,7 +82,7 @@ func (s *Steering) Steer(rows []udp.Steered) (int, error) {
 			continue // full: a hash finds those who are left
 		}
 		if err != nil {
-			return len(s.entered), fmt.Errorf("bpf: enter a peer: %w", err)
+			return len(s.entered), fmt.Errorf("bpf: add peer to steering map: %w", err)
 		}
 		s.entered[a] = index
 	}
@@ -92,7 +92,7 @@ func (s *Steering) Steer(rows []udp.Steered) (int, error) {
 // Close lets go of the program; the sockets keep it, and what it knew last. It may be called twice.
 func (s *Steering) Close() error {
 	if err := s.objects.Close(); err != nil {
-		return fmt.Errorf("bpf: close the steering: %w", err)
+		return fmt.Errorf("bpf: close steering program: %w", err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 		})
 	}
 	if len(own) == 0 {
-		return nil, errors.New("sfu: the machine has no address to offer: set a public address")
+		return nil, errors.New("sfu: no usable address for ICE candidates: set a public address")
 	}
 	return out, nil
 }

@@ -18,13 +18,13 @@ func (e *Endpoint) OpenData(ctx context.Context) error {
 	return e.do(ctx, func(e *endpoint) error {
 		switch {
 		case e.conf.node.cfg.NoData:
-			return fmt.Errorf("%w: there are no data channels here", ErrNotFound)
+			return fmt.Errorf("%w: data channels are disabled", ErrNotFound)
 		case e.data != nil:
 			return nil
 		case e.answers:
-			return fmt.Errorf("%w: what the client has stands in its offer", ErrConflict)
+			return fmt.Errorf("%w: data channels cannot be added when the client makes the offer", ErrConflict)
 		case e.moved:
-			return fmt.Errorf("%w: the client's association was with another node", ErrConflict)
+			return fmt.Errorf("%w: the client's DTLS association was with another node", ErrConflict)
 		case len(e.sections) >= maxSections:
 			return ErrTooMany
 		}

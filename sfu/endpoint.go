@@ -378,7 +378,7 @@ func (e *endpoint) publish(p Publish) (TrackID, error) {
 		return "", fmt.Errorf("%w: source %q", ErrNotFound, p.Source)
 	}
 	if e.answers {
-		return "", fmt.Errorf("%w: what the client sends stands in its offer", ErrConflict)
+		return "", fmt.Errorf("%w: tracks are fixed by the client's offer", ErrConflict)
 	}
 	for _, o := range e.own {
 		if o.source == p.Source {

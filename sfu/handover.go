@@ -13,7 +13,7 @@ import (
 )
 
 // ErrState is the error of a hand-over that this version cannot read.
-var ErrState = errors.New("sfu: unreadable hand-over")
+var ErrState = errors.New("sfu: malformed handover state")
 
 // handoverVersion is the first byte of a Handover.
 const handoverVersion = 11
@@ -416,7 +416,7 @@ func (s *Standby) Activate(ctx context.Context) (map[ParticipantID]*Endpoint, er
 		e.loseData()
 	}
 	for e, err := range blind {
-		s.node.log.Warn("client has not checked this node yet", "conference", c.id, "participant", e.id, "error", err)
+		s.node.log.Warn("no ICE check received from the client yet", "conference", c.id, "participant", e.id, "error", err)
 	}
 	return out, err
 }

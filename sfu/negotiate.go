@@ -84,7 +84,7 @@ func (e *endpoint) answer(number int, a Answer) error {
 	}
 	remote := transport.RemoteParams{Ufrag: a.ICE.Ufrag, Pwd: a.ICE.Pwd, Fingerprint: fp}
 	if !e.remote.Fingerprint.IsZero() && e.remote.Fingerprint != fp {
-		return fmt.Errorf("%w: the certificate may not change", ErrBadAnswer)
+		return fmt.Errorf("%w: the certificate must not change", ErrBadAnswer)
 	}
 	var ext forward.Extensions
 	for i := range a.Sections {
@@ -151,11 +151,11 @@ func (e *endpoint) answer(number int, a Answer) error {
 // check sees that the answer's sections are the offer's.
 func (e *endpoint) check(a *Answer) error {
 	if len(a.Sections) != e.offered {
-		return fmt.Errorf("%w: %d sections, offered were %d", ErrBadAnswer, len(a.Sections), e.offered)
+		return fmt.Errorf("%w: %d m-sections, the offer has %d", ErrBadAnswer, len(a.Sections), e.offered)
 	}
 	for i := range a.Sections {
 		if as := &a.Sections[i]; !as.Rejected && as.MID != e.sections[i].mid {
-			return fmt.Errorf("%w: section %d is %q, offered was %q", ErrBadAnswer, i, as.MID, e.sections[i].mid)
+			return fmt.Errorf("%w: m-section %d has mid %q, the offer has %q", ErrBadAnswer, i, as.MID, e.sections[i].mid)
 		}
 	}
 	if !a.SetupActive {

@@ -1,16 +1,24 @@
-// Package sfu is the selective forwarding unit as the front doors see it: conferences, the endpoints of their participants, what
-// each publishes and which slots show it.
+// Package sfu implements the selective forwarding unit's API for the protocol frontends:
+// conferences, their participants' endpoints, published tracks, and the slots that carry them.
 //
-// It owns the shards (one goroutine each, with its socket, its sessions and their media) and the order of offers: the server
-// offers, numbers its offers, and has one outstanding at a time. It promises that every method may be called from any goroutine,
-// that events come in order from one goroutine, and that Close returns when every goroutine it started is gone.
+// Start with [NewNode], [Node.Conference] and [Conference.Join]. The package owns the shards (one
+// goroutine each, with its socket, sessions and media) and the offer sequence: the server makes the
+// offers, versions them, and has one outstanding at a time.
 //
-// Control and media are apart. Who is in a conference, what is published, wanted and offered is the conference's, under its lock,
-// in the caller's goroutine: many joins at once take no time from media. Packets, and all that they touch, are their shard's; control
-// asks it for what it needs by call, and tells it the rest by post. A shard never waits: what control has to know (a transport's
-// state, a first packet, who is how loud) it leaves in a mailbox, which one goroutine empties.
+// Guarantees:
+//   - Every method is safe for concurrent use.
+//   - Events are delivered in order from one goroutine.
+//   - Close returns after every goroutine that the package started has exited.
 //
-// It knows no SDP text, no names, no roles and no permissions: those are of package signaling. It holds hop-by-hop keys only.
+// Control is separate from media. Membership, publications, subscriptions and offers belong to the
+// conference and are changed under its lock in the caller's goroutine, so a burst of joins takes no
+// time from media. Packets and the state that they touch belong to their shard; control reaches a
+// shard through call (synchronous) or post (asynchronous). A shard never blocks: it leaves
+// notifications for control (transport state, first packet, audio levels) in a mailbox that one
+// goroutine drains.
+//
+// SDP text, names, roles and permissions belong to package signaling. This package holds only
+// hop-by-hop keys.
 package sfu
 
 import (
@@ -39,15 +47,15 @@ import (
 var (
 	ErrClosed           = errors.New("sfu: closed")
 	ErrNotFound         = errors.New("sfu: no such track or endpoint")
-	ErrConflict         = errors.New("sfu: the participant publishes this source already")
-	ErrAway             = errors.New("sfu: another node has the conference")
-	ErrStaleOffer       = errors.New("sfu: the answer is not to the outstanding offer")
-	ErrBadAnswer        = errors.New("sfu: the answer does not fit its offer")
-	ErrBadOffer         = errors.New("sfu: the offer cannot be answered")
-	ErrNoRecorder       = errors.New("sfu: this node does not record")
-	ErrRecording        = errors.New("sfu: the conference is being recorded already")
-	ErrNotRecording     = errors.New("sfu: the conference is not being recorded")
-	ErrTooMany          = errors.New("sfu: too many")
+	ErrConflict         = errors.New("sfu: source is already published")
+	ErrAway             = errors.New("sfu: conference is owned by another node")
+	ErrStaleOffer       = errors.New("sfu: answer is not for the outstanding offer")
+	ErrBadAnswer        = errors.New("sfu: answer does not match the offer")
+	ErrBadOffer         = errors.New("sfu: unacceptable offer")
+	ErrNoRecorder       = errors.New("sfu: recording is disabled on this node")
+	ErrRecording        = errors.New("sfu: conference is already being recorded")
+	ErrNotRecording     = errors.New("sfu: conference is not being recorded")
+	ErrTooMany          = errors.New("sfu: limit exceeded")
 	ErrUnsupportedCodec = errors.New("sfu: unknown codec")
 )
 
@@ -212,7 +220,7 @@ func NewNode(cfg Config, log *slog.Logger) (*Node, error) {
 // start opens the port and makes the shards, and only then starts what runs.
 func (n *Node) start() error {
 	if err := n.listenUDP(); err != nil {
-		return fmt.Errorf("sfu: open the media port: %w", err)
+		return fmt.Errorf("sfu: open media port: %w", err)
 	}
 	n.loads, n.sampled = make([]load, len(n.shards)), make([]int64, len(n.shards))
 	for _, s := range n.shards {

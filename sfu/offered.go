@@ -64,7 +64,7 @@ func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, 
 	var out ICEParams
 	err := e.do(ctx, func(e *endpoint) error {
 		if !e.answers || e.state == StateFailed {
-			return fmt.Errorf("%w: there is nothing to restart", ErrClosed)
+			return fmt.Errorf("%w: no transport to restart", ErrClosed)
 		}
 		remote := e.remote
 		remote.Ufrag, remote.Pwd = p.Ufrag, p.Pwd
@@ -119,7 +119,7 @@ func (a *answering) begin(e *endpoint) error {
 	e.answers = true
 	e.remote = transport.RemoteParams{Ufrag: offer.ICE.Ufrag, Pwd: offer.ICE.Pwd, Fingerprint: fp}
 	if len(offer.Sections) > maxSections {
-		return fmt.Errorf("%w: %d sections, %d are allowed", ErrBadOffer, len(offer.Sections), maxSections)
+		return fmt.Errorf("%w: %d m-sections, the maximum is %d", ErrBadOffer, len(offer.Sections), maxSections)
 	}
 	var legs newLegs
 	for i := range offer.Sections {
@@ -132,7 +132,7 @@ func (a *answering) begin(e *endpoint) error {
 		}
 	}
 	if len(e.sections) == 0 {
-		return fmt.Errorf("%w: no section with a codec that is spoken here", ErrBadOffer)
+		return fmt.Errorf("%w: no m-section with a supported codec", ErrBadOffer)
 	}
 	cname := token(10)
 	err = e.open(cname, func(now int64) error {
@@ -199,7 +199,7 @@ func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs 
 		*legs = append(*legs, newLegFor(s))
 	} else {
 		if source.Kind() != cs.Kind {
-			return fmt.Errorf("%w: %s in a section of %s", ErrBadOffer, source, cs.Kind)
+			return fmt.Errorf("%w: source %s in an m-section of kind %s", ErrBadOffer, source, cs.Kind)
 		}
 		if e.ownSource(source) != nil {
 			return ErrConflict

@@ -46,7 +46,7 @@ func (n *Node) steer(by Steering) {
 		}
 		taken, err := by.Steer(n.places.steered())
 		if err != nil {
-			n.log.Warn("media is not steered to its thread", "error", err)
+			n.log.Warn("steering media to its shard failed", "error", err)
 			return // whatever it is, it will not be otherwise the next time
 		}
 		n.steered.Store(int64(taken))

@@ -1,8 +1,14 @@
-// Package web is the browser client: its TypeScript sources, their committed
-// build, and the HTTP handler that serves it. The handler promises a strict
-// content security policy and caching that survives upgrades; it answers for
-// the pages and their assets only, never for the API. `npm run build` makes
-// dist, and `make test` checks that dist is what the sources give.
+// Package web contains the web client: its TypeScript sources, their committed build, and the HTTP
+// handler that serves it.
+//
+// Start with [Handler].
+//
+// Guarantees:
+//   - Responses carry a strict Content Security Policy.
+//   - Caching stays correct across upgrades.
+//   - The handler serves only the pages and their assets, never the API.
+//
+// `npm run build` generates dist, and `make test` checks that dist matches the sources.
 package web
 
 import (

@@ -102,10 +102,10 @@ func newHandler(cfg Config, files fs.FS) (*handler, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("web: read the build: %w", err)
+		return nil, fmt.Errorf("web: read embedded client: %w", err)
 	}
 	if h.index.open == nil || h.sdk.open == nil {
-		return nil, fmt.Errorf("web: read the build: %w", fs.ErrNotExist)
+		return nil, fmt.Errorf("web: read embedded client: %w", fs.ErrNotExist)
 	}
 	return h, nil
 }

@@ -184,7 +184,7 @@ func TestOperatingAKMS(t *testing.T) {
 		if err := os.Chown(l.cmd.Data, 60999, 60999); err != nil {
 			t.Fatal(err)
 		}
-		l.ops(1, "another user listens there", "state")
+		l.ops(1, "served by an unexpected user", "state")
 	}
 }
 

@@ -1,12 +1,18 @@
-// Package activity keeps what was done on the appliance: by its administrators, by people in meetings, by those who were refused, and
-// what failed in it.
+// Package activity implements the appliance's activity log: administrator actions, meeting events,
+// denied requests and failures.
 //
-// It promises that nobody who has something to record waits for the database or hears of its troubles; that what waits in memory and what
-// is written per minute are bounded, whatever strangers do; that what is lost is counted and has an entry of its own; and that entries are
-// kept for as long as Config says and no longer. What was recorded in the last second may be lost in a crash.
+// Create a [Log] with [New], record entries with [Log.Add] and read them with [Log.Rows].
 //
-// It decides nothing, and holds ids, never what was said, shown or written. It is no proof against who has the database: that is package
-// kms/audit, for keys.
+// Guarantees:
+//   - Recording an entry never blocks on the database and never returns its errors.
+//   - Pending entries and rows written per minute are bounded, whatever unauthenticated clients do.
+//   - Lost entries are counted, and the loss gets an entry of its own.
+//   - Entries are retained for the period set in Config and no longer.
+//   - Entries hold IDs, never audio, video or chat content.
+//
+// A crash may lose the entries of the last second. The log enforces nothing and is not
+// tamper-evident against an attacker with database access; package kms/audit provides that for
+// keys.
 package activity
 
 import (
@@ -273,9 +279,9 @@ func (l *Log) keep(ctx context.Context) error {
 		if ctx.Err() == nil && (err == nil) != well { // one line for each trouble
 			well = err == nil
 			if well {
-				l.cfg.Log.Info("activity is recorded again")
+				l.cfg.Log.Info("activity log writes resumed")
 			} else {
-				l.cfg.Log.Warn("activity is not recorded; it waits in memory", slog.Any("err", err))
+				l.cfg.Log.Warn("activity log write failed, buffering entries in memory", slog.Any("err", err))
 			}
 		}
 		select {
@@ -285,7 +291,7 @@ func (l *Log) keep(ctx context.Context) error {
 			defer cancel()
 			l.settle(l.cfg.Now(), true)
 			if err := l.write(last); err != nil {
-				l.cfg.Log.Warn("the last activity was not recorded", slog.Any("err", err))
+				l.cfg.Log.Warn("final activity log flush failed", slog.Any("err", err))
 			}
 			return nil
 		}
@@ -306,7 +312,7 @@ func (l *Log) settle(now time.Time, last bool) {
 			t.times, t.ends = 0, now.Add(t.within)
 		}
 	}
-	if lost := (Entry{Kind: Failure, Event: "activity.lost", Outcome: Failed, Reason: "too much at once, or the database was away"}); l.lost > 0 && len(l.waiting) < waitingRows {
+	if lost := (Entry{Kind: Failure, Event: "activity.lost", Outcome: Failed, Reason: "too many entries, or the database was unavailable"}); l.lost > 0 && len(l.waiting) < waitingRows {
 		if t := l.often[lost]; t != nil && !last {
 			return // within a minute of the last such row
 		}

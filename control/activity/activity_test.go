@@ -244,16 +244,16 @@ func TestFailures(t *testing.T) {
 	log.Error("before the database is there")
 	l := open(t, s, c, func(c *activity.Config) { c.Log = log })
 	failures.KeepIn(l)
-	log.With("process", "kms").Error("process gone, it is started again", "err", "killed")
-	log.With("process", "kms").Error("process gone, it is started again", "err", "killed again")
+	log.With("process", "kms").Error("child exited, restarting", "err", "killed")
+	log.With("process", "kms").Error("child exited, restarting", "err", "killed again")
 	log.Warn("nothing to record")
 	l.Add(activity.Entry{Kind: activity.Meeting, Event: "meeting.started", Room: "r1"})
-	want := []string{"09:00:00 meeting meeting.started done r1 x1", "09:00:00 failure process gone, it is started again failed process=kms err=killed x1"}
+	want := []string{"09:00:00 meeting meeting.started done r1 x1", "09:00:00 failure child exited, restarting failed process=kms err=killed x1"}
 	if diff := cmp.Diff(want, read(t, l, activity.Query{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	shut(t, l)
-	if !strings.Contains(text.String(), "msg=activity kind=meeting event=meeting.started outcome=done room=r1\n") || strings.Count(text.String(), "process gone") != 2 {
+	if !strings.Contains(text.String(), "msg=activity kind=meeting event=meeting.started outcome=done room=r1\n") || strings.Count(text.String(), "child exited") != 2 {
 		t.Errorf("log:\n%s", &text)
 	}
 }

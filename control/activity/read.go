@@ -34,7 +34,7 @@ type Query struct {
 }
 
 // ErrPlace is the error of a Query whose Before is no ID.
-var ErrPlace = errors.New("activity: that is no id of an entry")
+var ErrPlace = errors.New("activity: invalid entry ID")
 
 // ID names a row, and says where those begin that are older.
 func (r Row) ID() string { return strconv.FormatInt(store.Micros(r.At), 10) + "-" + r.id }

@@ -28,14 +28,14 @@ type Deed struct {
 	ID      string    `json:"id"`
 	At      time.Time `json:"at"`
 	Kind    string    `json:"kind" enum:"admin,meeting,security,failure"`
-	Event   string    `json:"event" doc:"What: of administrators the operation of this API, of failures the line of the log." example:"participant.joined"`
+	Event   string    `json:"event" doc:"Event name. For administrator actions, the API operation; for failures, the log message." example:"participant.joined"`
 	Outcome string    `json:"outcome" enum:"done,refused,failed"`
 	Reason  string    `json:"reason,omitempty"`
-	Actor   string    `json:"actor,omitempty" doc:"Id of the account of who did it, or of the participant if there is none."`
-	Source  string    `json:"source,omitempty" doc:"Where it came from: an address, or an IPv6 network."`
+	Actor   string    `json:"actor,omitempty" doc:"Account ID of the actor, or the participant ID if the actor has no account."`
+	Source  string    `json:"source,omitempty" doc:"Source IP address or IPv6 prefix."`
 	Room    string    `json:"room,omitempty"`
-	Object  string    `json:"object,omitempty" doc:"Id of what it was done to."`
-	Times   int64     `json:"times" doc:"How often, since the entry before that says the same."`
+	Object  string    `json:"object,omitempty" doc:"ID of the affected object."`
+	Times   int64     `json:"times" doc:"Number of occurrences since the previous identical entry."`
 }
 
 // Activity returns nothing.
@@ -66,11 +66,11 @@ func witnessed(tell func(Request)) func(huma.Context, func(huma.Context)) {
 type (
 	askActivity struct {
 		Kind   string    `query:"kind" enum:"admin,meeting,security,failure"`
-		Actor  string    `query:"actor" maxLength:"500" doc:"Id of an account, or of a participant without one."`
-		Room   string    `query:"room" maxLength:"64" doc:"Id of a room, as in its link."`
-		Since  time.Time `query:"since" doc:"From then on."`
-		Until  time.Time `query:"until" doc:"Before then."`
-		Before string    `query:"before" maxLength:"100" pattern:"^[0-9]{1,18}-[a-z0-9-]+$" doc:"Id of an entry: those that are older. For the next page that of the last one seen."`
+		Actor  string    `query:"actor" maxLength:"500" doc:"Account ID, or the ID of a participant without an account."`
+		Room   string    `query:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
+		Since  time.Time `query:"since" doc:"Only entries at or after this time."`
+		Until  time.Time `query:"until" doc:"Only entries before this time."`
+		Before string    `query:"before" maxLength:"100" pattern:"^[0-9]{1,18}-[a-z0-9-]+$" doc:"Only entries older than the entry with this ID. For the next page, pass the last ID of the current page."`
 		Limit  int       `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	}
 	activityList struct {
@@ -83,7 +83,7 @@ type (
 func (o operations) registerActivity(api huma.API) {
 	huma.Register(api, huma.Operation{
 		OperationID: "list-activity", Method: http.MethodGet, Path: "/admin/v1/activity",
-		Summary: "What was done and by whom, who was refused, and what failed; the newest first", Errors: []int{http.StatusUnauthorized},
+		Summary: "List actions, denied requests and failures, newest first", Errors: []int{http.StatusUnauthorized},
 	}, o.listActivity)
 }
 

@@ -1,12 +1,15 @@
-// Package admin is the interface for operators: /livez, /readyz and /metrics
-// for machines, and the REST API below /admin/v1 for people and tools, with
-// its OpenAPI description.
+// Package admin implements the operator's HTTP interface: /livez, /readyz, /metrics, and the REST
+// API under /admin/v1 with its OpenAPI description.
 //
-// It promises that nothing below /admin is answered without the bearer token,
-// which is compared in constant time, and that every change is logged. It
-// declares what it shows as small interfaces, and knows neither signaling nor
-// media; cmd plugs them in. It listens to nothing itself: that it is reached
-// over loopback and TLS only is the business of whoever serves its handler.
+// [New] returns the handler. Its data sources are small interfaces that cmd implements, so the
+// package depends on neither signaling nor media.
+//
+// Guarantees:
+//   - Every request under /admin requires the bearer token, which is compared in constant time.
+//   - Every change is logged.
+//
+// The package opens no listener. The caller that serves the handler must restrict it to loopback
+// and TLS.
 package admin
 
 import (
@@ -93,7 +96,7 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 		_, _ = w.Write(description) // a client that went away is none of ours
 	})
 	protected.HandleFunc("/admin/", func(w http.ResponseWriter, r *http.Request) {
-		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, "GET /admin/v1/openapi.json describes what there is").Write(w)
+		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, "GET /admin/v1/openapi.json lists the available resources").Write(w)
 	})
 
 	mux := http.NewServeMux()
@@ -126,12 +129,12 @@ func pass(mux *http.ServeMux, to http.Handler, resources ...string) {
 // newAPI registers the operations and returns their description.
 func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	config := huma.DefaultConfig("Sotto admin API", "1")
-	config.Info.Description = "Meetings and relayed traffic of one node, for its operator. Every request carries the token of the node as `Authorization: Bearer …`; " +
-		"`serve` keeps it in the file admin-token of its data folder."
+	config.Info.Description = "Manages the meetings and TURN allocations of one node. Every request must carry the node's admin token as `Authorization: Bearer …`; " +
+		"`serve` stores it in the file admin-token in the data directory."
 	// The pages for people that huma would serve load scripts from elsewhere.
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath = "", "", ""
 	config.CreateHooks = nil // adds links to the schemas that are not served
-	config.Transformers = []huma.Transformer{problem.Transformer("GET /admin/v1/openapi.json describes what is accepted")}
+	config.Transformers = []huma.Transformer{problem.Transformer("GET /admin/v1/openapi.json describes the valid requests")}
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	config.Security = []map[string][]string{{"token": {}}}
 
@@ -163,7 +166,7 @@ func guard(next http.Handler, cfg Config, log *slog.Logger) http.Handler {
 			}
 			cfg.Witness(Request{Remote: r.RemoteAddr, Status: http.StatusUnauthorized})
 			w.Header().Set("WWW-Authenticate", `Bearer realm="sotto admin"`)
-			problem.New(http.StatusUnauthorized, "the admin token is missing or wrong", "send Authorization: Bearer with the content of admin-token in the data folder of the node").Write(w)
+			problem.New(http.StatusUnauthorized, "missing or invalid admin token", "send Authorization: Bearer with the contents of the file admin-token in the node's data directory").Write(w)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-store")

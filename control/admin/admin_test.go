@@ -415,13 +415,13 @@ func TestChangesAreLoggedWithoutSecrets(t *testing.T) {
 		Authorized: func(string) bool { return true }, Conferences: m, Recordings: m, Tokens: m, Relay: m,
 	}, slog.New(slog.NewTextHandler(&log, nil)))
 	for _, step := range []struct{ method, path, logged string }{
-		{"POST", "/admin/v1/conferences", "opened a meeting"},
+		{"POST", "/admin/v1/conferences", "created a meeting"},
 		{"POST", "/admin/v1/conferences/room-1/tokens", "join token"},
 		{"POST", "/admin/v1/conferences/room-1/stream-tokens", "stream token"},
 		{"POST", "/admin/v1/opener-tokens", "opener token"},
 		{"DELETE", "/admin/v1/conferences/room-1/participants/p_bob", "participant=p_bob"},
 		{"PUT", "/admin/v1/conferences/room-1/recording", "recording=r-1"},
-		{"DELETE", "/admin/v1/conferences/room-1/recording", "ended a recording"},
+		{"DELETE", "/admin/v1/conferences/room-1/recording", "stopped a recording"},
 		{"DELETE", "/admin/v1/conferences/room-1", "closed a conference"},
 	} {
 		log.Reset()

@@ -23,11 +23,11 @@ type (
 	nothing struct{}
 
 	inRoom struct {
-		Room string `path:"room" maxLength:"64" doc:"Id of the room, as in its link."`
+		Room string `path:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
 	}
 	inParticipant struct {
-		Room        string `path:"room" maxLength:"64" doc:"Id of the room, as in its link."`
-		Participant string `path:"participant" maxLength:"64" doc:"Id of the participant."`
+		Room        string `path:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
+		Participant string `path:"participant" maxLength:"64" doc:"Participant ID."`
 	}
 
 	conferenceList struct {
@@ -48,12 +48,12 @@ type (
 		Body Meeting
 	}
 	askJoinToken struct {
-		Room string `path:"room" maxLength:"64" doc:"Id of the room, as in its link."`
+		Room string `path:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
 		Body struct {
-			Name string `json:"name,omitempty" maxLength:"64" doc:"Put into the token: the seat has this name then, whatever its holder says."`
+			Name string `json:"name,omitempty" maxLength:"64" doc:"Display name stored in the token. It overrides the name that the client sends."`
 			Role string `json:"role,omitempty" enum:"host,participant" default:"participant"`
 
-			Metadata string `json:"metadata,omitempty" maxLength:"768" doc:"Said of the participant to the programs of everybody in the meeting, such as an id of yours."`
+			Metadata string `json:"metadata,omitempty" maxLength:"768" doc:"Application-defined data about the participant, such as your own user ID. Every client in the meeting receives it."`
 		}
 	}
 	askOpenerToken struct {
@@ -65,10 +65,10 @@ type (
 		Body Issued
 	}
 	askStreamToken struct {
-		Room string `path:"room" maxLength:"64" doc:"Id of the room, as in its link."`
+		Room string `path:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
 		Body struct {
 			Use             string `json:"use,omitempty" enum:"publish,watch" default:"publish" doc:"Publish over WHIP or watch over WHEP."`
-			Name            string `json:"name,omitempty" maxLength:"64" doc:"Of who publishes, whatever its holder says."`
+			Name            string `json:"name,omitempty" maxLength:"64" doc:"Display name of the publisher. It overrides the name that the client sends."`
 			LifetimeSeconds int    `json:"lifetimeSeconds,omitempty" minimum:"1" maximum:"31536000" default:"86400"`
 		}
 	}
@@ -80,42 +80,42 @@ type (
 func (o operations) register(api huma.API) {
 	huma.Register(api, huma.Operation{
 		OperationID: "list-conferences", Method: http.MethodGet, Path: "/admin/v1/conferences",
-		Summary: "The meetings that go on", Errors: []int{http.StatusUnauthorized},
+		Summary: "List active meetings", Errors: []int{http.StatusUnauthorized},
 	}, o.listConferences)
 	huma.Register(api, huma.Operation{
 		OperationID: "open-meeting", Method: http.MethodPost, Path: "/admin/v1/conferences", DefaultStatus: http.StatusCreated,
-		Summary: "Make a room and its link", Errors: []int{http.StatusUnauthorized},
+		Summary: "Create a room and its meeting link", Errors: []int{http.StatusUnauthorized},
 	}, o.openMeeting)
 	huma.Register(api, huma.Operation{
 		OperationID: "get-conference", Method: http.MethodGet, Path: "/admin/v1/conferences/{room}",
-		Summary: "One meeting that goes on", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Get an active meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.getConference)
 	huma.Register(api, huma.Operation{
 		OperationID: "close-conference", Method: http.MethodDelete, Path: "/admin/v1/conferences/{room}",
-		Summary: "End a meeting for everybody; its link works no more", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "End a meeting for all participants and invalidate its link", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.closeConference)
 	huma.Register(api, huma.Operation{
 		OperationID: "list-participants", Method: http.MethodGet, Path: "/admin/v1/conferences/{room}/participants",
-		Summary: "Who is in a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "List the participants of a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.listParticipants)
 	huma.Register(api, huma.Operation{
 		OperationID: "remove-participant", Method: http.MethodDelete, Path: "/admin/v1/conferences/{room}/participants/{participant}",
-		Summary: "Remove somebody from a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Remove a participant from a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.removeParticipant)
 	o.registerRecordings(api)
 	o.registerRelay(api)
 	o.registerActivity(api)
 	huma.Register(api, huma.Operation{
 		OperationID: "make-join-token", Method: http.MethodPost, Path: "/admin/v1/conferences/{room}/tokens", DefaultStatus: http.StatusCreated,
-		Summary: "Make a token that lets its holder into a room", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Create a join token for a room", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.makeJoinToken)
 	huma.Register(api, huma.Operation{
 		OperationID: "make-stream-token", Method: http.MethodPost, Path: "/admin/v1/conferences/{room}/stream-tokens", DefaultStatus: http.StatusCreated,
-		Summary: "Make a token to publish into a room over WHIP, or to watch it over WHEP", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Create a token to publish to a room over WHIP or watch it over WHEP", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.makeStreamToken)
 	huma.Register(api, huma.Operation{
 		OperationID: "make-opener-token", Method: http.MethodPost, Path: "/admin/v1/opener-tokens", DefaultStatus: http.StatusCreated,
-		Summary: "Make a token that lets its holder open meetings", Errors: []int{http.StatusUnauthorized},
+		Summary: "Create a token that allows creating meetings", Errors: []int{http.StatusUnauthorized},
 	}, o.makeOpenerToken)
 }
 
@@ -135,9 +135,9 @@ func (o operations) listConferences(ctx context.Context, _ *nothing) (*conferenc
 func (o operations) openMeeting(ctx context.Context, _ *nothing) (*newMeeting, error) {
 	m, err := o.cfg.Tokens.OpenMeeting(ctx)
 	if err != nil {
-		return nil, o.refusal("open a meeting", err)
+		return nil, o.refusal("create meeting", err)
 	}
-	o.log.Info("admin opened a meeting", "room", m.Room)
+	o.log.Info("admin created a meeting", "room", m.Room)
 	return &newMeeting{m}, nil
 }
 
@@ -178,9 +178,9 @@ func (o operations) removeParticipant(ctx context.Context, in *inParticipant) (*
 func (o operations) makeJoinToken(ctx context.Context, in *askJoinToken) (*newToken, error) {
 	t, err := o.cfg.Tokens.JoinToken(ctx, in.Room, Grant{Name: in.Body.Name, Role: in.Body.Role, Metadata: in.Body.Metadata})
 	if err != nil {
-		return nil, o.refusal("make a join token for "+in.Room, err)
+		return nil, o.refusal("create join token for "+in.Room, err)
 	}
-	o.log.Info("admin made a join token", "room", in.Room, "role", in.Body.Role, "expires", t.ExpiresAt)
+	o.log.Info("admin created a join token", "room", in.Room, "role", in.Body.Role, "expires", t.ExpiresAt)
 	return &newToken{t}, nil
 }
 
@@ -189,18 +189,18 @@ func (o operations) makeStreamToken(ctx context.Context, in *askStreamToken) (*n
 		Watch: in.Body.Use == "watch", Name: in.Body.Name, Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second,
 	})
 	if err != nil {
-		return nil, o.refusal("make a stream token for "+in.Room, err)
+		return nil, o.refusal("create stream token for "+in.Room, err)
 	}
-	o.log.Info("admin made a stream token", "room", in.Room, "use", in.Body.Use, "expires", t.ExpiresAt)
+	o.log.Info("admin created a stream token", "room", in.Room, "use", in.Body.Use, "expires", t.ExpiresAt)
 	return &newStreamToken{t}, nil
 }
 
 func (o operations) makeOpenerToken(ctx context.Context, in *askOpenerToken) (*newToken, error) {
 	t, err := o.cfg.Tokens.OpenerToken(ctx, OpenerGrant{Lifetime: time.Duration(in.Body.LifetimeSeconds) * time.Second})
 	if err != nil {
-		return nil, o.refusal("make an opener token", err)
+		return nil, o.refusal("create opener token", err)
 	}
-	o.log.Info("admin made an opener token", "expires", t.ExpiresAt)
+	o.log.Info("admin created an opener token", "expires", t.ExpiresAt)
 	return &newToken{t}, nil
 }
 
@@ -208,13 +208,13 @@ func (o operations) makeOpenerToken(ctx context.Context, in *askOpenerToken) (*n
 // failed inside is for the log only.
 func (o operations) refusal(doing string, err error) error {
 	if errors.Is(err, ErrNotFound) {
-		return problem.New(http.StatusNotFound, doing+": not found", "GET /admin/v1/conferences lists the meetings that go on, /admin/v1/turn/allocations what is relayed")
+		return problem.New(http.StatusNotFound, doing+": not found", "GET /admin/v1/conferences lists active meetings, and /admin/v1/turn/allocations lists TURN allocations")
 	}
 	if errors.Is(err, ErrRefused) {
-		return problem.New(http.StatusConflict, doing+": "+err.Error(), "the section [recording] of the configuration says whether, where and how much is recorded")
+		return problem.New(http.StatusConflict, doing+": "+err.Error(), "check the [recording] section of the configuration, which enables recording and sets its directory and limits")
 	}
 	o.log.Error("admin request failed", "doing", doing, "err", err)
-	return problem.New(http.StatusInternalServerError, doing+": failed", "the log of the node says why")
+	return problem.New(http.StatusInternalServerError, doing+": failed", "see the node's log for the cause")
 }
 
 // whole replaces the lists that are not there by empty ones: a client should

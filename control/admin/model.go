@@ -12,18 +12,18 @@ var ErrNotFound = errors.New("not found")
 
 // Conference is a meeting that goes on.
 type Conference struct {
-	Room         string        `json:"room" doc:"The id in the link of the meeting." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
+	Room         string        `json:"room" doc:"Room ID, as in the meeting link." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
 	Participants []Participant `json:"participants" nullable:"false"`
 }
 
 // Participant is somebody in a meeting.
 type Participant struct {
 	ID        string    `json:"id"`
-	Name      string    `json:"name" doc:"As its owner gave it; nobody has checked it."`
+	Name      string    `json:"name" doc:"Display name as supplied by the participant; not verified."`
 	Role      string    `json:"role" enum:"host,participant"`
-	Connected bool      `json:"connected" doc:"False while the seat waits for its owner to come back."`
-	Client    string    `json:"client" doc:"The software, as it calls itself."`
-	Remote    string    `json:"remote" doc:"Address of the newest connection."`
+	Connected bool      `json:"connected" doc:"False while the session is waiting for the client to reconnect."`
+	Client    string    `json:"client" doc:"Client software, as reported by the client."`
+	Remote    string    `json:"remote" doc:"Remote address of the most recent connection."`
 	Joined    time.Time `json:"joined"`
 	Tracks    []Track   `json:"tracks" nullable:"false"`
 	Media     Media     `json:"media"`
@@ -33,8 +33,8 @@ type Participant struct {
 type Media struct {
 	State            string  `json:"state" enum:"none,connecting,connected,disconnected,failed,closed"`
 	Cipher           string  `json:"cipher" doc:"SRTP protection profile; empty before the handshake."`
-	RoundTripSeconds float64 `json:"roundTripSeconds" doc:"0 if it was not measured yet."`
-	Slots            []Slot  `json:"slots" nullable:"false" doc:"What the participant receives."`
+	RoundTripSeconds float64 `json:"roundTripSeconds" doc:"Round-trip time; 0 until it has been measured."`
+	Slots            []Slot  `json:"slots" nullable:"false" doc:"Slots in which the participant receives tracks."`
 }
 
 // Slot is one stream to a participant.
@@ -42,15 +42,15 @@ type Slot struct {
 	MID     string `json:"mid"`
 	Track   string `json:"track"`
 	Packets uint32 `json:"packets"`
-	Lost    int32  `json:"lost" doc:"As the receiver reports it; negative when duplicates came."`
-	Sends   *Sent  `json:"sends,omitempty" doc:"Of a picture that is sent: which one."`
+	Lost    int32  `json:"lost" doc:"Packets lost, as reported by the receiver. Duplicates can make it negative."`
+	Sends   *Sent  `json:"sends,omitempty" doc:"The layer being forwarded, for a video track."`
 }
 
 // Sent says which of a picture's layers are sent.
 type Sent struct {
-	Stream   int `json:"stream" doc:"Place in the track's layers."`
-	Spatial  int `json:"spatial" doc:"The highest spatial layer of that stream, from 0."`
-	Temporal int `json:"temporal" doc:"The highest temporal layer, likewise."`
+	Stream   int `json:"stream" doc:"Index into the track's layers."`
+	Spatial  int `json:"spatial" doc:"Highest spatial layer forwarded from that stream, counted from 0."`
+	Temporal int `json:"temporal" doc:"Highest temporal layer forwarded from that stream, counted from 0."`
 }
 
 // Track is something a participant publishes.
@@ -60,12 +60,12 @@ type Track struct {
 	Codec  string `json:"codec"`
 	Muted  bool   `json:"muted"`
 
-	Live      bool    `json:"live" doc:"A packet has come."`
+	Live      bool    `json:"live" doc:"Whether a packet has been received."`
 	Receivers int     `json:"receivers"`
-	Packets   uint64  `json:"packets" doc:"Received from the participant."`
+	Packets   uint64  `json:"packets" doc:"Packets received from the participant."`
 	Bytes     uint64  `json:"bytes"`
-	Forwarded uint64  `json:"forwarded" doc:"Packets sent on, over all receivers."`
-	Layers    []Layer `json:"layers" nullable:"false" doc:"Simulcast layers, the lowest resolution first."`
+	Forwarded uint64  `json:"forwarded" doc:"Packets forwarded, summed over all subscribers."`
+	Layers    []Layer `json:"layers" nullable:"false" doc:"Simulcast layers, lowest resolution first."`
 }
 
 // Layer is one stream of a track.
@@ -73,17 +73,17 @@ type Layer struct {
 	RID      string `json:"rid"`
 	Packets  uint64 `json:"packets"`
 	Bytes    uint64 `json:"bytes"`
-	Spatial  int    `json:"spatial" doc:"Spatial layers within the stream, 1 without any; 0 for sound, and while nothing is known."`
-	Temporal int    `json:"temporal" doc:"Temporal layers, likewise."`
-	Width    int    `json:"width" doc:"Of the largest pictures; 0 where no key frame told it."`
+	Spatial  int    `json:"spatial" doc:"Number of spatial layers in the stream: 1 without spatial scalability, 0 for audio or while unknown."`
+	Temporal int    `json:"temporal" doc:"Number of temporal layers in the stream: 1 without temporal scalability, 0 for audio or while unknown."`
+	Width    int    `json:"width" doc:"Width of the largest frames in pixels; 0 until a key frame has provided it."`
 	Height   int    `json:"height"`
 }
 
 // Meeting is a room that somebody may now join.
 type Meeting struct {
 	Room      string `json:"room"`
-	URL       string `json:"url" doc:"The link to send to people."`
-	HostToken string `json:"hostToken" doc:"Makes its holder a host of the room; keep it secret."`
+	URL       string `json:"url" doc:"Meeting link to share with participants."`
+	HostToken string `json:"hostToken" doc:"Grants the host role in the room. Keep it secret."`
 }
 
 // Grant says what a join token allows.
@@ -108,7 +108,7 @@ type StreamGrant struct {
 // IssuedStream is a token for a stream, and where to use it.
 type IssuedStream struct {
 	Issued
-	URL string `json:"url" doc:"The WHIP or WHEP endpoint, which takes the token as a bearer."`
+	URL string `json:"url" doc:"WHIP or WHEP endpoint. Send the token as a bearer token."`
 }
 
 // Issued is a token that has been made.
@@ -134,7 +134,7 @@ func (None) CloseConference(context.Context, string) error { return ErrNotFound 
 // RemoveParticipant finds none.
 func (None) RemoveParticipant(context.Context, string, string) error { return ErrNotFound }
 
-var errNoMeetings = errors.New("admin: this node holds no meetings")
+var errNoMeetings = errors.New("admin: this node does not host meetings")
 
 // OpenMeeting refuses.
 func (None) OpenMeeting(context.Context) (Meeting, error) { return Meeting{}, errNoMeetings }

@@ -26,12 +26,12 @@ type Recordings interface {
 
 // Recording is how the recording of a meeting fares.
 type Recording struct {
-	ID      string    `json:"id" doc:"The folder below the directory of recordings."`
+	ID      string    `json:"id" doc:"Recording ID, which is also its subdirectory in the recordings directory."`
 	Started time.Time `json:"started"`
-	By      string    `json:"by" doc:"Id of the host who began it; empty for the operator."`
+	By      string    `json:"by" doc:"ID of the host that started the recording; empty if the operator started it."`
 	Tracks  int       `json:"tracks"`
 	Bytes   int64     `json:"bytes"`
-	Lost    uint64    `json:"lost" doc:"Packets that did not come, or that the disk did not take."`
+	Lost    uint64    `json:"lost" doc:"Packets that were not received or could not be written to disk."`
 }
 
 // Recording finds none.
@@ -52,22 +52,22 @@ type oneRecording struct {
 func (o operations) registerRecordings(api huma.API) {
 	huma.Register(api, huma.Operation{
 		OperationID: "get-recording", Method: http.MethodGet, Path: "/admin/v1/conferences/{room}/recording",
-		Summary: "The recording of a meeting that goes on", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Get the recording of an active meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.getRecording)
 	huma.Register(api, huma.Operation{
 		OperationID: "start-recording", Method: http.MethodPut, Path: "/admin/v1/conferences/{room}/recording",
-		Summary: "Record a meeting from now on; everybody in it is told", Errors: []int{http.StatusUnauthorized, http.StatusNotFound, http.StatusConflict},
+		Summary: "Start recording a meeting and notify its participants", Errors: []int{http.StatusUnauthorized, http.StatusNotFound, http.StatusConflict},
 	}, o.startRecording)
 	huma.Register(api, huma.Operation{
 		OperationID: "stop-recording", Method: http.MethodDelete, Path: "/admin/v1/conferences/{room}/recording",
-		Summary: "End the recording of a meeting; everybody in it is told", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Stop recording a meeting and notify its participants", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.stopRecording)
 }
 
 func (o operations) getRecording(ctx context.Context, in *inRoom) (*oneRecording, error) {
 	r, err := o.cfg.Recordings.Recording(ctx, in.Room)
 	if err != nil {
-		return nil, o.refusal("get the recording of "+in.Room, err)
+		return nil, o.refusal("get recording of "+in.Room, err)
 	}
 	return &oneRecording{r}, nil
 }
@@ -77,14 +77,14 @@ func (o operations) startRecording(ctx context.Context, in *inRoom) (*oneRecordi
 	if err != nil {
 		return nil, o.refusal("record "+in.Room, err)
 	}
-	o.log.Info("admin records a conference", "room", in.Room, "recording", r.ID)
+	o.log.Info("admin started a recording", "room", in.Room, "recording", r.ID)
 	return &oneRecording{r}, nil
 }
 
 func (o operations) stopRecording(ctx context.Context, in *inRoom) (*nothing, error) {
 	if err := o.cfg.Recordings.StopRecording(ctx, in.Room); err != nil {
-		return nil, o.refusal("end the recording of "+in.Room, err)
+		return nil, o.refusal("stop recording of "+in.Room, err)
 	}
-	o.log.Info("admin ended a recording", "room", in.Room)
+	o.log.Info("admin stopped a recording", "room", in.Room)
 	return nil, nil
 }

@@ -19,37 +19,37 @@ type Relay interface {
 type Allocation struct {
 	ID        string    `json:"id"`
 	Realm     string    `json:"realm"`
-	User      string    `json:"user" doc:"Whom quotas count it for: of time-limited credentials what is behind the expiry."`
-	Transport string    `json:"transport" enum:"udp,tcp,tls,dtls" doc:"How the client speaks to the server."`
+	User      string    `json:"user" doc:"User that quotas are charged to. For time-limited credentials, the part of the username after the expiry time."`
+	Transport string    `json:"transport" enum:"udp,tcp,tls,dtls" doc:"Transport between the client and the server."`
 	Client    string    `json:"client" example:"198.18.0.7:50000"`
-	Server    string    `json:"server" doc:"Address that the client speaks to."`
-	Relayed   string    `json:"relayed" doc:"Address that peers speak to. A client that wants both families holds two allocations."`
-	Protocol  string    `json:"protocol" enum:"udp,tcp" doc:"How peers speak to it; tcp: connections (RFC 6062)."`
-	Mobile    bool      `json:"mobile" doc:"It goes on when its client comes from elsewhere (RFC 8016)."`
+	Server    string    `json:"server" doc:"Server address that the client sends to."`
+	Relayed   string    `json:"relayed" doc:"Relayed address that peers send to. A dual-stack client holds two allocations."`
+	Protocol  string    `json:"protocol" enum:"udp,tcp" doc:"Transport between the server and peers; tcp means a TCP allocation (RFC 6062)."`
+	Mobile    bool      `json:"mobile" doc:"Whether the allocation survives a change of the client's address (RFC 8016)."`
 	Created   time.Time `json:"created"`
-	Expires   time.Time `json:"expires" doc:"Unless the client refreshes it."`
+	Expires   time.Time `json:"expires" doc:"Time at which the allocation expires unless the client refreshes it."`
 
-	Permissions []string  `json:"permissions" nullable:"false" doc:"Addresses of peers that reach the client."`
+	Permissions []string  `json:"permissions" nullable:"false" doc:"Peer addresses that are permitted to reach the client."`
 	Channels    []Channel `json:"channels" nullable:"false"`
-	Relays      []Relayed `json:"relays" nullable:"false" doc:"Payload by who has relayed it: the server itself, and what bound channels are given to, if that is not the server."`
+	Relays      []Relayed `json:"relays" nullable:"false" doc:"Relayed payload per engine: the server itself, and the engine that bound channels are offloaded to, if any."`
 
-	OverBandwidth uint64 `json:"overBandwidth" doc:"Packets dropped for the bandwidth of the user or the realm."`
-	NoPermission  uint64 `json:"noPermission" doc:"Packets of and to peers that were dropped for want of permission."`
+	OverBandwidth uint64 `json:"overBandwidth" doc:"Packets dropped by the bandwidth limit of the user or the realm."`
+	NoPermission  uint64 `json:"noPermission" doc:"Packets to and from peers that were dropped for lack of a permission."`
 }
 
 // Channel is bound to a peer.
 type Channel struct {
 	Number int    `json:"number"`
 	Peer   string `json:"peer"`
-	Engine string `json:"engine" enum:"server,batch,tcx,xdp" doc:"Who relays it now."`
+	Engine string `json:"engine" enum:"server,batch,tcx,xdp" doc:"Engine that currently relays the channel."`
 }
 
 // Relayed is payload that an engine has relayed.
 type Relayed struct {
 	Engine      string `json:"engine" enum:"server,batch,tcx,xdp"`
-	UpPackets   uint64 `json:"upPackets" doc:"From the client; of connections the reads that they were."`
+	UpPackets   uint64 `json:"upPackets" doc:"Packets from the client. For TCP connections, the number of reads."`
 	UpBytes     uint64 `json:"upBytes"`
-	DownPackets uint64 `json:"downPackets" doc:"To the client."`
+	DownPackets uint64 `json:"downPackets" doc:"Packets to the client."`
 	DownBytes   uint64 `json:"downBytes"`
 }
 
@@ -66,18 +66,18 @@ type (
 		}
 	}
 	inAllocation struct {
-		ID string `path:"id" maxLength:"64" doc:"Id of the allocation."`
+		ID string `path:"id" maxLength:"64" doc:"Allocation ID."`
 	}
 )
 
 func (o operations) registerRelay(api huma.API) {
 	huma.Register(api, huma.Operation{
 		OperationID: "list-allocations", Method: http.MethodGet, Path: "/admin/v1/turn/allocations",
-		Summary: "What is relayed over TURN, the oldest first", Errors: []int{http.StatusUnauthorized},
+		Summary: "List TURN allocations, oldest first", Errors: []int{http.StatusUnauthorized},
 	}, o.listAllocations)
 	huma.Register(api, huma.Operation{
 		OperationID: "end-allocation", Method: http.MethodDelete, Path: "/admin/v1/turn/allocations/{id}",
-		Summary: "End an allocation at once; its client may make another", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
+		Summary: "Delete a TURN allocation; its client may allocate again", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.endAllocation)
 }
 
@@ -97,8 +97,8 @@ func (o operations) listAllocations(ctx context.Context, _ *nothing) (*allocatio
 
 func (o operations) endAllocation(ctx context.Context, in *inAllocation) (*nothing, error) {
 	if err := o.cfg.Relay.EndAllocation(ctx, in.ID); err != nil {
-		return nil, o.refusal("end allocation "+in.ID, err)
+		return nil, o.refusal("delete allocation "+in.ID, err)
 	}
-	o.log.Info("admin ended a TURN allocation", "allocation", in.ID)
+	o.log.Info("admin deleted a TURN allocation", "allocation", in.ID)
 	return nil, nil
 }

@@ -1,5 +1,7 @@
-// Package policy says who may do what in an organisation: what each role is allowed, who may give it, and what the organisation allows
-// everybody. Plain tables; whoever enforces them asks here.
+// Package policy defines authorization within an organisation: the rights of each role, which roles
+// may grant it, and the organisation-wide settings.
+//
+// Start with [Roles.May] and [Policy]. The package consists of plain tables; callers enforce them.
 package policy
 
 import (
@@ -70,14 +72,14 @@ func ParseRoles(names []string) (Roles, error) {
 	var out Roles
 	for _, n := range names {
 		if _, ok := rights[Role(n)]; !ok {
-			return nil, fmt.Errorf("%q is no role", n)
+			return nil, fmt.Errorf("unknown role %q", n)
 		}
 		out = append(out, Role(n))
 	}
 	slices.Sort(out)
 	out = slices.Compact(out)
 	if len(out) == 0 {
-		return nil, errors.New("at least one role is needed")
+		return nil, errors.New("at least one role is required")
 	}
 	return out, nil
 }
@@ -119,12 +121,12 @@ const (
 
 // Policy is what an organisation allows.
 type Policy struct {
-	SignUp         string `json:"signUp" enum:"invitation,open" doc:"Who may have an account: who was invited, or whoever names an address of a mail domain of the organisation. Nobody checks that it is his: open is for where people cannot lie about that, or it does not matter."`
+	SignUp         string `json:"signUp" enum:"invitation,open" doc:"Sign-up mode: by invitation, or open to any address in one of the organisation's mail domains. Ownership of the address is not verified, so use open only where it cannot be faked or does not matter."`
 	Guests         bool   `json:"guests" doc:"Whether people without an account may join meetings by link."`
-	Meetings       string `json:"meetings" enum:"everybody,moderators" doc:"Who may open meetings: every account, or moderators and administrators."`
-	SessionSeconds int64  `json:"sessionSeconds" minimum:"300" maximum:"31536000" doc:"How long after signing in one has to do it again."`
-	IdleSeconds    int64  `json:"idleSeconds" minimum:"0" maximum:"31536000" doc:"After how long without use a device is signed out. 0: never."`
-	InactiveDays   int    `json:"inactiveDays,omitempty" minimum:"0" maximum:"3650" doc:"After how many days without use an account is disabled. 0: never."`
+	Meetings       string `json:"meetings" enum:"everybody,moderators" doc:"Accounts that may create meetings: all, or only moderators and administrators."`
+	SessionSeconds int64  `json:"sessionSeconds" minimum:"300" maximum:"31536000" doc:"Session lifetime in seconds, after which the user must sign in again."`
+	IdleSeconds    int64  `json:"idleSeconds" minimum:"0" maximum:"31536000" doc:"Seconds of inactivity after which a device is signed out; 0 means never."`
+	InactiveDays   int    `json:"inactiveDays,omitempty" minimum:"0" maximum:"3650" doc:"Days of inactivity after which an account is disabled; 0 means never."`
 }
 
 // Default returns the policy of a new organisation.

@@ -1,5 +1,7 @@
-// Package problem is what every refusal of an HTTP interface of control looks like (RFC 9457 §3): a code for programs, and a hint for
-// people. It decides nothing.
+// Package problem implements the error responses of the HTTP APIs in control: RFC 9457 §3 problem
+// details with a stable code for programs and a hint for people.
+//
+// Create one with [New] and send it with [Problem.Write]. The package holds no policy.
 package problem
 
 import (
@@ -70,7 +72,7 @@ func Transformer(hint string) huma.Transformer {
 // Describe adds to a description what Transformer adds to the bodies.
 func Describe(api *huma.OpenAPI) {
 	model := api.Components.Schemas.Map()["ErrorModel"]
-	model.Properties["code"] = &huma.Schema{Type: huma.TypeString, Description: "Stable name of the refusal, for programs."}
-	model.Properties["hint"] = &huma.Schema{Type: huma.TypeString, Description: "What to do about it."}
+	model.Properties["code"] = &huma.Schema{Type: huma.TypeString, Description: "Stable, machine-readable error code."}
+	model.Properties["hint"] = &huma.Schema{Type: huma.TypeString, Description: "How to resolve the error."}
 	model.Required = append(model.Required, "code")
 }

@@ -51,7 +51,7 @@ func loadKey(name string) (crypto.Signer, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("tlscert: %s holds no PEM; remove it to get a new key", name)
+		return nil, fmt.Errorf("tlscert: %s contains no PEM data; remove it to generate a new key", name)
 	}
 	parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -59,7 +59,7 @@ func loadKey(name string) (crypto.Signer, error) {
 	}
 	key, ok := parsed.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("tlscert: %s holds a %T, want an ECDSA key; remove it to get a new one", name, parsed)
+		return nil, fmt.Errorf("tlscert: %s contains a %T, want an ECDSA key; remove it to generate a new key", name, parsed)
 	}
 	return key, nil
 }

@@ -1,12 +1,15 @@
-// Package tlscert supplies the certificate of the appliance's TLS listeners:
-// one's own, read from files and taken over when they change, or a
-// self-signed one that is made at the first start and kept.
+// Package tlscert supplies the certificate for the appliance's TLS listeners: either the
+// operator's, reloaded when its files change, or a self-signed one that is generated at first start
+// and stored.
 //
-// It promises that a listener never has to be closed for a new certificate,
-// that a change to something unusable is refused while the old one stays in
-// use, and that the self-signed key outlives renewals, so that whoever pins
-// it keeps trusting the appliance. Certificates from an ACME authority are
-// not its business.
+// Create a [Source] with [New] and pass [Source.TLSConfig] to the listeners.
+//
+// Guarantees:
+//   - Replacing the certificate never requires closing a listener.
+//   - An unusable replacement is rejected, and the current certificate stays in use.
+//   - The self-signed key survives renewals, so clients that pin it keep trusting the appliance.
+//
+// ACME is out of scope.
 package tlscert
 
 import (
@@ -141,7 +144,7 @@ func (s *Source) Watch(ctx context.Context) error {
 		// A file that is half written is refused, and whole five seconds
 		// later; one that stays bad is reported once.
 		if err != nil && (refused == nil || err.Error() != refused.Error()) {
-			s.log.Warn("certificate not taken over, the present one stays in use", "err", err)
+			s.log.Warn("certificate reload failed, keeping the current certificate", "err", err)
 		}
 		refused = err
 	}

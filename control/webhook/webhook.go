@@ -1,9 +1,16 @@
-// Package webhook tells services elsewhere what happens, by POST requests that are signed as Standard Webhooks 1.0.0 has it
-// (https://www.standardwebhooks.com), so that their libraries verify them.
+// Package webhook delivers events to external services as POST requests, signed according to
+// Standard Webhooks 1.0.0 (https://www.standardwebhooks.com) so that its libraries can verify them.
 //
-// It promises that Send never waits, that each receiver gets the events in their order, one after the other and each at least once,
-// as long as it answers within Config.Patience and no more than Config.Waiting pile up; what is given up is counted. Events are in
-// memory only: those that wait when the process ends get Config.Farewell. It does not know what the events are.
+// Create a [Sender] with [New] and call [Sender.Send].
+//
+// Guarantees:
+//   - Send never blocks.
+//   - Each receiver gets the events in order, one at a time and at least once, provided that it
+//     responds within Config.Patience and no more than Config.Waiting events are queued.
+//   - Dropped events are counted.
+//
+// Events are queued in memory only; at shutdown, pending events have Config.Farewell to be
+// delivered. The package does not interpret events.
 package webhook
 
 import (
@@ -56,7 +63,7 @@ func ParseSecret(text string) (Secret, error) {
 	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), secretPrefix)
 	key, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil || len(key) < 24 || len(key) > 64 {
-		return Secret{}, errors.New("webhook: want whsec_ and 24 to 64 bytes in base64")
+		return Secret{}, errors.New("webhook: invalid secret: want whsec_ followed by 24 to 64 bytes in base64")
 	}
 	return Secret{key: &key}, nil
 }
@@ -104,7 +111,7 @@ type message struct {
 // New returns a Sender, which Close ends.
 func New(cfg Config, log *slog.Logger) (*Sender, error) {
 	if cfg.Secret.key == nil {
-		return nil, errors.New("webhook: there is no secret")
+		return nil, errors.New("webhook: no secret configured")
 	}
 	if cfg.Client == nil {
 		cfg.Client = &http.Client{
@@ -178,9 +185,9 @@ func (s *Sender) serve(r *receiver) {
 		if (err == nil) != well { // one line for each trouble, not for each event
 			well = err == nil
 			if well {
-				s.log.Info("webhook: the receiver takes events again", slog.String("url", r.url))
+				s.log.Info("webhook: delivery resumed", slog.String("url", r.url))
 			} else {
-				s.log.Warn("webhook: the receiver does not take events", slog.String("url", r.url), slog.Any("error", err))
+				s.log.Warn("webhook: delivery failed", slog.String("url", r.url), slog.Any("error", err))
 			}
 		}
 	}

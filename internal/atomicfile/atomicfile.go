@@ -1,5 +1,7 @@
-// Package atomicfile puts files where they still are, and whole, after the machine has lost its power; and reads those of folders in which
-// somebody else may put what he likes.
+// Package atomicfile writes files atomically and durably, so that they are complete after a power
+// loss, and safely reads files from directories that another user can write to.
+//
+// Start with [Put] and [Read].
 package atomicfile
 
 import (
@@ -30,7 +32,7 @@ func Read(path string, most int64) ([]byte, error) {
 	}
 	is, of := info.Sys().(*syscall.Stat_t), folder.Sys().(*syscall.Stat_t)
 	if !info.Mode().IsRegular() || is.Nlink != 1 && is.Uid != of.Uid {
-		return nil, fmt.Errorf("%s: no file of this folder", path)
+		return nil, fmt.Errorf("%s: not a regular file, or a hard link to another user's file", path)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, most+1))
 	if err == nil && int64(len(text)) > most {

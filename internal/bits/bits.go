@@ -1,8 +1,13 @@
-// Package bits reads what video codecs write bit by bit: fixed fields, flags, Exp-Golomb codes, and NAL units without the bytes that
-// keep start codes out of them.
+// Package bits reads video codec bitstreams: fixed-width fields, flags, Exp-Golomb codes, and NAL
+// units with their emulation prevention bytes removed.
 //
-// It promises never to fail: beyond the end there are zeros, and the reader says so. It allocates nothing, and knows no syntax of any
-// codec.
+// Start with [Reader] and [Unescape].
+//
+// Guarantees:
+//   - Reads never fail: past the end of the input they return zeros, and the reader records that.
+//   - Nothing allocates.
+//
+// The package knows no codec's syntax.
 package bits
 
 // Reader reads a bit stream from its highest bit on. Beyond the end it reads zeros and remembers that it did.

@@ -1,9 +1,14 @@
-// Package dpop makes and checks proofs that whoever sends an HTTP request has a private key (RFC 9449): a token that names the key is
-// worth nothing to others.
+// Package dpop creates and verifies DPoP proofs (RFC 9449), which show that the sender of an HTTP
+// request holds a private key, so that a token bound to that key is useless to anyone else.
 //
-// It promises that a proof counts once, for one method and URL, with one token, and only when it was made just now: by the clock of
-// its maker, or, where that is wrong, by a nonce that was handed to him. What was seen is kept in memory, bounded, and a Verifier that
-// has just started takes no proof from before. It does not know what requests are about, and looks at no token but its hash.
+// Clients call [Prove]; servers start with [NewVerifier].
+//
+// Guarantees:
+//   - A proof is accepted once, for one method, URL and token.
+//   - A proof must be fresh, by the client's clock or, if that clock is wrong, by a server nonce.
+//   - The replay cache is in memory and bounded. A new Verifier rejects proofs that predate it.
+//
+// The package does not interpret requests, and uses only the hash of a token.
 package dpop
 
 import (
@@ -24,14 +29,14 @@ import (
 
 // Errors to match: why a proof was refused. All but ErrNonce, which asks for another try, are the same to a stranger.
 var (
-	ErrMalformed = errors.New("dpop: not a proof")
-	ErrSignature = errors.New("dpop: not signed with its key")
-	ErrTarget    = errors.New("dpop: for another method or URL")
-	ErrToken     = errors.New("dpop: for another token")
-	ErrKey       = errors.New("dpop: by another key than the token names")
-	ErrBody      = errors.New("dpop: for another body")
-	ErrReplayed  = errors.New("dpop: seen before")
-	ErrNonce     = errors.New("dpop: of another time: a nonce is needed")
+	ErrMalformed = errors.New("dpop: malformed proof")
+	ErrSignature = errors.New("dpop: invalid signature")
+	ErrTarget    = errors.New("dpop: method or URL mismatch")
+	ErrToken     = errors.New("dpop: access token mismatch")
+	ErrKey       = errors.New("dpop: key does not match the token's binding")
+	ErrBody      = errors.New("dpop: request body mismatch")
+	ErrReplayed  = errors.New("dpop: proof replayed")
+	ErrNonce     = errors.New("dpop: proof is not fresh: nonce required")
 	ErrBusy      = errors.New("dpop: too many proofs")
 )
 

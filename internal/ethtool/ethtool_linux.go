@@ -1,4 +1,5 @@
-// Package ethtool turns on and off what network devices do by themselves, in the network namespace of the calling thread.
+// Package ethtool enables and disables offload features of network devices in the calling thread's
+// network namespace. See [Set].
 package ethtool
 
 import (

@@ -1,8 +1,10 @@
-// Package httptunnel writes HTTP requests and responses as texts, for channels that carry those (docs/identity.md §1.1): a JSON object
-// each, padded so that its length says little.
+// Package httptunnel encodes HTTP requests and responses as messages for the secure channel
+// (docs/identity.md §1.1): one JSON object each, padded so that its length reveals little.
 //
-// It promises that a request reaches a handler as one that came by HTTP would, with the few headers that count and no others. How
-// texts travel it does not know.
+// Clients start with [FromHTTP], servers with [Answer].
+//
+// A tunnelled request reaches its handler as an ordinary HTTP request would, with only a small
+// allowlist of headers. The package does not transport the messages.
 package httptunnel
 
 import (
@@ -89,11 +91,11 @@ func ParseResponse(text []byte) (Response, error) {
 func Answer(ctx context.Context, h http.Handler, text []byte) []byte {
 	r, err := ParseRequest(text)
 	if err != nil {
-		return refusal(r.ID, http.StatusBadRequest, "the text is no request")
+		return refusal(r.ID, http.StatusBadRequest, "malformed tunnelled request")
 	}
 	request, err := http.NewRequestWithContext(ctx, r.Method, r.Path, bytes.NewReader(r.Body))
 	if err != nil {
-		return refusal(r.ID, http.StatusBadRequest, "the text is no request")
+		return refusal(r.ID, http.StatusBadRequest, "malformed tunnelled request")
 	}
 	request.RequestURI = r.Path
 	for name, value := range r.Headers {
@@ -112,13 +114,13 @@ func Answer(ctx context.Context, h http.Handler, text []byte) []byte {
 		out.Body = body
 		if !strings.Contains(w.header.Get("Content-Type"), "json") {
 			if out.Body, err = json.Marshal(string(body)); err != nil {
-				return refusal(r.ID, http.StatusInternalServerError, "the response cannot be written")
+				return refusal(r.ID, http.StatusInternalServerError, "cannot encode the response")
 			}
 		}
 	}
 	answer, err := Text(out)
 	if err != nil || len(answer) > MaxResponse {
-		return refusal(r.ID, http.StatusInternalServerError, "the response is too long; ask for less at a time")
+		return refusal(r.ID, http.StatusInternalServerError, "response too large; request fewer items")
 	}
 	return answer
 }

@@ -1,8 +1,14 @@
-// Package id makes the identifiers that leave a process: random ones, and room ids that carry their own proof.
+// Package id generates externally visible identifiers: random IDs and self-authenticating room IDs.
 //
-// A room id proves that a node with the room key made it, so a room needs no record: any node of a cluster that shares the key
-// accepts the link, also after a restart. The proof is 48 bits, guessed online only; who may open a meeting is decided before an
-// id is made, not by this package. It keeps no state.
+// Use [New] for random IDs and [NewRooms] for room IDs.
+//
+// Guarantees:
+//   - A room ID proves that a node holding the room key created it, so a room needs no stored
+//     record. Every node that shares the key accepts the link, also after a restart.
+//   - The proof has 48 bits and can only be guessed online.
+//
+// The package keeps no state. The caller checks the permission to create a meeting before it
+// generates an ID.
 package id
 
 import (

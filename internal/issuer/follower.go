@@ -176,9 +176,9 @@ func (f *Follower) Ready() error {
 	defer f.mu.Unlock()
 	switch {
 	case f.heard.IsZero():
-		return errors.New("issuer: the identity service has not been reached yet: nobody can sign in")
+		return errors.New("issuer: identity service not reached yet: sign-in is unavailable")
 	case f.cfg.Now().Sub(f.heard) > wait+patience:
-		return fmt.Errorf("issuer: no word of the identity service since %s: who was signed out keeps his access until his token ends", f.heard.UTC().Format(time.RFC3339))
+		return fmt.Errorf("issuer: identity service unreachable since %s: signed-out devices keep access until their tokens expire", f.heard.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (f *Follower) Run(ctx context.Context) error {
 			continue
 		}
 		if pause >= longest && !told && ctx.Err() == nil {
-			f.cfg.Log.Warn("identity service not reached, trying again", "url", f.cfg.URL, "err", err)
+			f.cfg.Log.Warn("identity service unreachable, retrying", "url", f.cfg.URL, "err", err)
 			told = true
 		}
 		select {
@@ -275,7 +275,7 @@ func (f *Follower) learn(ctx context.Context) error {
 	f.met = true
 	f.believe(&about)
 	if err := f.keep(document); err != nil {
-		f.cfg.Log.Warn("what the identity service says is not kept", "err", err)
+		f.cfg.Log.Warn("saving the identity service's document failed", "err", err)
 	}
 	f.mu.Lock()
 	f.read = f.cfg.Now()
@@ -294,7 +294,7 @@ func readFresh[T About | News](f *Follower, kind, document string, at func(T) ti
 // recent refuses a document that somebody on the way has kept.
 func (f *Follower) recent(at time.Time) error {
 	if d := f.cfg.Now().Sub(at); d.Abs() > skew {
-		return fmt.Errorf("issuer: a document of %s: somebody repeats old ones, or a clock is wrong", at.UTC().Format(time.RFC3339))
+		return fmt.Errorf("issuer: document dated %s is not current: it was replayed, or a clock is wrong", at.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -353,7 +353,7 @@ func (f *Follower) get(ctx context.Context, path string) (string, error) {
 	case response.StatusCode != http.StatusOK:
 		return "", fmt.Errorf("issuer: %s: %s", path, response.Status)
 	case len(text) > MaxLen:
-		return "", errors.New("issuer: a document is too long")
+		return "", errors.New("issuer: document too large")
 	}
 	return strings.TrimSpace(string(text)), nil
 }

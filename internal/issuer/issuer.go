@@ -1,10 +1,17 @@
-// Package issuer is what the signer of tokens publishes beside them, and how those who verify tokens follow it: his keys, which devices
-// were signed out while tokens of theirs are still good, and what organisations allow.
+// Package issuer defines what the token issuer publishes and how verifiers track it: its keys, the
+// organisations' policies, and the revocation list of signed-out devices whose tokens have not yet
+// expired.
 //
-// It owns the two documents, signed with the key that signs tokens, and the Follower, which keeps what they say. It promises that
-// nothing counts that no known key has signed; that a device which was signed out is refused as soon as the news is there, at once
-// over a line that is up, and by the end of its tokens otherwise; and that what is kept is bounded by that end. Who signs in, and how,
-// it does not know.
+// The issuer signs two documents, [About] and [News], with its token signing key. Verifiers call
+// [Follow] for a [Follower], which keeps their content up to date.
+//
+// Guarantees:
+//   - Only documents signed by a known key are accepted.
+//   - A signed-out device is rejected as soon as the revocation arrives: immediately while the
+//     connection to the issuer is up, otherwise when its tokens expire.
+//   - Revocations are kept only until those tokens expire, which bounds memory.
+//
+// The package does not handle sign-in.
 package issuer
 
 import (
@@ -125,7 +132,7 @@ func introduce(document string) (About, error) {
 func (a About) check() error {
 	for _, k := range a.Keys {
 		if len(k) != ed25519.PublicKeySize {
-			return errors.New("issuer: a key that is none")
+			return errors.New("issuer: invalid public key length")
 		}
 	}
 	return nil
@@ -136,14 +143,14 @@ func unverified(document string) (About, error) {
 	var about About
 	parts := strings.Split(document, ".")
 	if len(parts) != 3 {
-		return about, errors.New("issuer: not a document")
+		return about, errors.New("issuer: malformed document")
 	}
 	text, err := base64.RawURLEncoding.DecodeString(parts[1])
 	if err == nil {
 		err = json.Unmarshal(text, &about)
 	}
 	if err != nil {
-		return about, fmt.Errorf("issuer: not a document: %w", err)
+		return about, fmt.Errorf("issuer: malformed document: %w", err)
 	}
 	return about, nil
 }

@@ -1,5 +1,8 @@
-// Package mediatest makes media for tests of recordings, and looks at recordings as players do: with ffmpeg and ffprobe. Tests that
-// need them are skipped where they are not installed (scripts/deps.sh).
+// Package mediatest generates media for recording tests and inspects recordings as a player would,
+// with ffmpeg and ffprobe.
+//
+// Start with [NewSignal] and [NewProbe]. Tests are skipped if the tools are not installed (see
+// scripts/deps.sh).
 package mediatest
 
 import (

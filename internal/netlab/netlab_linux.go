@@ -1,7 +1,11 @@
-// Package netlab is for tests between machines: network namespaces, and Ethernet between them.
+// Package netlab builds multi-host test networks from network namespaces and veth pairs.
 //
-// A namespace belongs to one thread and goes with the test that made it; nothing is left behind, however that ends. Addresses in it are to
-// be from 198.18.0.0/15 and 2001:db8::/32. Without the capability for it a test is skipped, and says so.
+// Create namespaces with [New] and connect them with [Join]. Use addresses from 198.18.0.0/15 and
+// 2001:db8::/32.
+//
+// Guarantees:
+//   - A namespace belongs to one thread and is removed with its test, however the test ends.
+//   - Without the required capability, the test is skipped with a message.
 package netlab
 
 import (

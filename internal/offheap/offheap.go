@@ -1,8 +1,14 @@
-// Package offheap owns memory beside Go's heap, for buffers that are made once, large and without pointers.
+// Package offheap allocates memory outside the Go heap, for large, pointer-free buffers that are
+// allocated once.
 //
-// It promises that such memory does not count when the collector decides how much garbage may lie about, which is a share of all that
-// is in use: megabytes of buffers that are never collected would otherwise let as many megabytes of garbage lie. It is returned to the
-// system when its owner is collected, so that whoever uses it has to hold the owner; where the system has none to give it is Go's.
+// Start with [Bytes].
+//
+// Guarantees:
+//   - The memory does not count towards the garbage collector's heap target. On the heap, every
+//     megabyte of permanent buffers would allow another megabyte of garbage.
+//   - The memory is released when its owner is collected, so its user must keep the owner
+//     reachable.
+//   - If the operating system provides no memory, the Go heap is used instead.
 package offheap
 
 import "runtime"

@@ -1,8 +1,9 @@
-// Package pionlog is the logger of pion's libraries on the server: it says nothing. What a client does wrong there is counted,
-// and one that sends rubbish cannot make the server write.
+// Package pionlog is the logger that the server gives to the pion libraries. It discards
+// everything, so that a client sending garbage cannot fill the log; client errors are counted
+// instead.
 //
-// It owns no state and promises to allocate nothing. It is not for tests that look for a fault, nor for our own code, which logs
-// with log/slog.
+// It has no state and does not allocate. Do not use it in tests that diagnose a fault, or in
+// Sotto's own code, which logs with log/slog.
 package pionlog
 
 import "github.com/pion/logging"

@@ -1,16 +1,18 @@
-// Package pktbuf owns the packet buffers of a shard: fixed-size, reference-counted,
-// with room in front of the payload so that a header can grow without a copy.
+// Package pktbuf provides a shard's packet buffers: fixed-size, reference-counted, and with
+// headroom so that a header can grow without a copy.
 //
-// It promises that Get, Retain and Release never allocate once the pool has grown to
-// what the shard needs, that no more than the pool's limit of buffers is ever alive,
-// and that a reference given back twice is a panic at the place of the mistake rather
-// than two packets sharing memory later. What a peak needed is not held for ever: Trim
-// gives the system back what has not been used for a while.
+// Create a [Pool] with [NewPool] and take buffers with [Pool.Get].
 //
-// It does not lock: a Pool and its buffers belong to one shard's thread. It does not
-// clear memory either; a fresh buffer holds what its last user left behind, outside of
-// its (empty) window. Built with the tag sotto_invariants, released buffers are
-// poisoned, and a read or write through a stale pointer panics at the next use.
+// Guarantees:
+//   - Get, Retain and Release do not allocate once the pool has grown to the shard's working set.
+//   - The number of live buffers never exceeds the pool's limit.
+//   - A double release panics immediately, rather than letting two packets share memory later.
+//   - Trim returns memory that has been unused for a while to the operating system.
+//
+// There is no locking: a Pool and its buffers belong to one shard's thread. Memory is not cleared;
+// outside its empty window, a new buffer holds the previous user's data. With the build tag
+// sotto_invariants, released buffers are poisoned, and a read or write through a stale pointer
+// panics at the next use.
 package pktbuf
 
 import (

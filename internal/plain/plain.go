@@ -1,12 +1,17 @@
-// Package plain turns plain state into bytes and back by one description: a function that names each field once, in order, and is
-// run by a Coder that either writes or reads. What is written by a description is read by the same one; there is no second list
-// of fields to forget one in.
+// Package plain serializes state to bytes and back from a single description: a function that lists
+// each field once, in order, and is run by a [Coder] that either writes or reads.
 //
-// A Coder's numbers are big-endian and of fixed size, text and bytes carry a length, lists a count. Forms that are packed tighter
-// are written by hand and read by a Reader, which the Coder reads with, too. Reading hostile bytes is safe: lengths are checked
-// against what is left before anything is allocated, and the first error ends it.
+// Start with [NewWriter] and [NewReader]. Integers are big-endian and of fixed size, strings and byte
+// slices have a length prefix, and lists have a count. More compact formats are written by hand and
+// parsed with a [Reader], which Coder also uses.
 //
-// It does not know what it carries. Whoever puts keys through it wraps the bytes in a type that cannot be logged.
+// Guarantees:
+//   - Encoding and decoding share one field list, so they cannot diverge.
+//   - Decoding untrusted input is safe: lengths are checked against the remaining input before
+//     anything is allocated, and the first error stops decoding.
+//
+// The package does not interpret the data. A caller that serializes keys must wrap the result in a
+// type that cannot be logged.
 package plain
 
 import (

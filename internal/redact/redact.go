@@ -1,13 +1,11 @@
-// Package redact keeps secrets out of logs and files by accident.
+// Package redact prevents secrets from being written to logs and files by accident.
 //
-// It owns one embeddable type, Guard. A struct that embeds it answers every
-// printing verb, every encoder of the standard library and log/slog with a
-// fixed word or an error. It promises nothing about code that reads the
-// fields by reflection: such a struct keeps its secret behind a pointer.
+// Embed [Guard] in a struct: every fmt verb, every standard library encoder and log/slog then
+// produce a fixed placeholder or an error. It does not protect against code that reads fields by
+// reflection, so keep the secret behind a pointer.
 //
-// It is a package of its own because fmt.Formatter and slog.LogValuer cannot
-// be implemented without importing fmt and log/slog, and the packet path
-// imports neither.
+// This is a separate package because implementing fmt.Formatter and slog.LogValuer requires
+// importing fmt and log/slog, which the packet path must not import.
 package redact
 
 import (
@@ -22,7 +20,7 @@ const Text = "[redacted]"
 
 // ErrSecret is what every encoder gets: a stored "[redacted]" would be a
 // loss that nobody notices, an error is noticed.
-var ErrSecret = errors.New("redact: a secret is not marshalled")
+var ErrSecret = errors.New("redact: refusing to marshal a secret")
 
 // Guard is embedded by types that must not be printed or marshalled.
 type Guard struct{}

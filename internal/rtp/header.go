@@ -1,16 +1,17 @@
-// Package rtp gives views of RTP packets and writes their headers.
+// Package rtp parses RTP packets in place and writes their headers.
 //
-// It owns the fixed header of RFC 3550 §5.1, both forms of header extension of RFC 8285, the
-// few extension values the packet path reads itself, the RTX payload of RFC 4588, sequence
-// number arithmetic, and for each codec the answer to one question: does a key frame start
-// here.
+// Start with [Header.Parse] and [AppendHeader]. The package covers the fixed header
+// (RFC 3550 §5.1), both header extension formats (RFC 8285), the few extensions that the packet
+// path reads, the RTX payload (RFC 4588), sequence number arithmetic, and key frame detection for
+// each codec.
 //
-// It promises that no input makes it read out of bounds or allocate, and that views alias the
-// packet they were parsed from.
+// Guarantees:
+//   - No input causes an out-of-bounds read or an allocation.
+//   - Parsed views alias the packet that they were parsed from.
+//   - Nothing is read beyond the codec's payload descriptor and the header byte after it, because
+//     the rest may be encrypted end to end.
 //
-// It holds no stream state, knows no payload types by number, and looks into payloads no
-// further than the codec's payload descriptor and the header byte behind it, because
-// everything later may be encrypted end to end. RTCP is package sfu/rtcp.
+// The package keeps no stream state and knows no payload type numbers. RTCP is in sfu/rtcp.
 package rtp
 
 import "encoding/binary"

@@ -61,7 +61,7 @@ type ChildState struct {
 	Why    error // that it is not ready; nil: it is
 }
 
-var errStarting = errors.New("it has not started yet")
+var errStarting = errors.New("child has not started yet")
 
 // NewChild returns a child, which Run starts.
 func NewChild(cfg ChildConfig) *Child {
@@ -99,10 +99,10 @@ func (c *Child) Run(ctx context.Context) error {
 			return nil
 		}
 		if err == nil {
-			err = errors.New("it has ended")
+			err = errors.New("child exited")
 		}
 		c.set(func(s *ChildState) { s.PID, s.Why = 0, err })
-		c.log.Error("process gone, it is started again", "err", err)
+		c.log.Error("child exited, restarting", "err", err)
 		if !again.Wait(ctx, time.Since(begin)) {
 			return nil
 		}

@@ -136,7 +136,7 @@ func TestChild(t *testing.T) {
 	}
 	gone(t, second)
 	for _, part := range []string{
-		`level=WARN msg="somebody came" process=ear n=7 who=you`, `level=ERROR msg="process said" process=ear line="that was all"`, "signal: killed",
+		`level=WARN msg="somebody came" process=ear n=7 who=you`, `level=ERROR msg="unstructured child output" process=ear line="that was all"`, "signal: killed",
 	} {
 		if !strings.Contains(said.String(), part) {
 			t.Errorf("%q is not in the log:\n%s", part, said.String())
@@ -189,9 +189,9 @@ func TestLinesOfAChild(t *testing.T) {
 		}
 	}
 	l.flush()
-	want := `level=INFO msg=one b=1 a=map[x:[true]]` + "\n" + `level=ERROR msg="process said" line="{\"level\":\"INFO\"}"` + "\n" +
-		`level=ERROR msg="process said" line="{\"level\":\"INFO\",\"msg\":"` + "\n" + `level=ERROR msg="process said" line="panic: what"` + "\n" +
-		`level=ERROR msg="process said" line=` + strings.Repeat("x", longestLine) + "\n" + `level=ERROR msg="process said" line=xxx` + "\n"
+	want := `level=INFO msg=one b=1 a=map[x:[true]]` + "\n" + `level=ERROR msg="unstructured child output" line="{\"level\":\"INFO\"}"` + "\n" +
+		`level=ERROR msg="unstructured child output" line="{\"level\":\"INFO\",\"msg\":"` + "\n" + `level=ERROR msg="unstructured child output" line="panic: what"` + "\n" +
+		`level=ERROR msg="unstructured child output" line=` + strings.Repeat("x", longestLine) + "\n" + `level=ERROR msg="unstructured child output" line=xxx` + "\n"
 	if got := said.String(); got != want {
 		t.Errorf("%.600s", got)
 	}

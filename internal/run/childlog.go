@@ -45,7 +45,7 @@ func (l *logLines) pass(line []byte) {
 	}
 	r, ok := parseRecord(line)
 	if !ok {
-		l.log.Error("process said", "line", string(line))
+		l.log.Error("unstructured child output", "line", string(line))
 		return
 	}
 	if h := l.log.Handler(); h.Enabled(context.Background(), r.Level) {

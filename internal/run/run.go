@@ -1,11 +1,14 @@
-// Package run owns goroutines. A Group starts them by name, stops all of them
-// when one fails, and its Wait returns only when every one is gone, so that
-// whoever closes a part of the appliance knows that nothing of it still runs.
-// It also turns the signals of the process into contexts and calls, and runs
-// other processes of the same binary (Child).
+// Package run manages the lifetime of goroutines and child processes.
 //
-// It restarts no goroutine: a part that can recover does so itself. A Child is
-// started again, since nobody else could.
+// Start with [NewGroup]. A [Child] runs another process of the same binary; [UntilSignal] and
+// [OnHangup] turn process signals into contexts and calls.
+//
+// Guarantees:
+//   - A Group starts named goroutines and stops all of them when one fails.
+//   - Group.Wait returns only after every goroutine has exited, so a closed component leaves
+//     nothing running.
+//   - Goroutines are never restarted: a component that can recover does so itself. A Child is
+//     restarted, because it cannot restart itself.
 package run
 
 import (

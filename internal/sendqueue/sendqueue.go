@@ -1,9 +1,14 @@
-// Package sendqueue gives datagrams to a stream that may be slower than they come.
+// Package sendqueue buffers datagrams for a stream that may be slower than their arrival rate.
 //
-// It promises that Put never waits: a frame goes whole into a buffer of bounded size, or is lost and said to be, as one is on a full
-// link. One goroutine writes what has gathered, many frames at a time. A stream that takes nothing for too long, or fails, is closed.
+// Create a [Queue] with [New] and call [Queue.Put].
 //
-// It knows no framing and reads nothing.
+// Guarantees:
+//   - Put never blocks. A frame either goes whole into a bounded buffer or is dropped, as on a
+//     congested link, and Put reports which.
+//   - One goroutine writes the buffered frames in batches.
+//   - A stream that fails, or stalls for too long, is closed.
+//
+// The package does no framing and never reads from the stream.
 package sendqueue
 
 import (

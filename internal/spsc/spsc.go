@@ -1,10 +1,15 @@
-// Package spsc is a queue from one thread to one other: a ring of slots that are made once, written in place by the producer and
-// read in place by the consumer.
+// Package spsc implements a single-producer, single-consumer queue: a ring of preallocated slots
+// that are written and read in place.
 //
-// It promises that neither side ever waits, locks or allocates, that what is published comes out whole and in order, and that a
-// full ring is said so rather than overwritten. Slots are published by the batch, so that the other core's cache is asked for once.
+// Create a [Ring] with [New]. At any time, one goroutine may produce and one may consume.
 //
-// It wakes nobody: whoever lets the consumer sleep knows how to. One goroutine at a time may be the producer, one the consumer.
+// Guarantees:
+//   - Neither side blocks, locks or allocates.
+//   - Published entries are read whole and in order.
+//   - A full ring is reported, never overwritten.
+//   - Slots are published in batches, so a batch costs one cache line transfer between cores.
+//
+// The ring does not wake the consumer; the caller that puts it to sleep must do so.
 package spsc
 
 import (

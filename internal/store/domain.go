@@ -27,7 +27,7 @@ var domainName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,30}$`)
 // that is none, as regexp.MustCompile does.
 func NewDomain(name string, migrations fs.FS) *Domain {
 	if !domainName.MatchString(name) {
-		panic(fmt.Sprintf("store: %q is no name for a domain", name))
+		panic(fmt.Sprintf("store: invalid domain name %q", name))
 	}
 	if embedded, ok := migrations.(embed.FS); ok {
 		var err error

@@ -36,10 +36,10 @@ func (s *Store) Versions(ctx context.Context) (map[string]int64, error) {
 		}
 		has, knows, err := p.GetVersions(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("store: versions of %s: %w", d.name, err)
+			return nil, fmt.Errorf("store: read schema version of %s: %w", d.name, err)
 		}
 		if has > knows {
-			return nil, fmt.Errorf("%w: its tables of %s are of version %d, this program knows %d", ErrNewer, d.name, has, knows)
+			return nil, fmt.Errorf("%w: schema %s has version %d, this binary supports up to %d", ErrNewer, d.name, has, knows)
 		}
 		out[d.name] = has
 	}
@@ -137,7 +137,7 @@ func (s *Store) tables(tx *Tx) ([]string, error) {
 	visit = func(name string) error {
 		switch state[name] {
 		case 1:
-			return fmt.Errorf("store: tables refer to each other in a circle: %s", name)
+			return fmt.Errorf("store: circular foreign key references: %s", name)
 		case 2:
 			return nil
 		}
@@ -172,7 +172,7 @@ func Load(ctx context.Context, cfg Config, versions map[string]int64, fill func(
 	if err := s.engine.view(ctx, func(tx *Tx) error {
 		names, err := s.tables(tx)
 		if err == nil && len(names) > 0 {
-			err = fmt.Errorf("store: the database has tables already, such as %s: %w", names[0], fs.ErrExist)
+			err = fmt.Errorf("store: database is not empty (found table %s): %w", names[0], fs.ErrExist)
 		}
 		return err
 	}); err != nil {
@@ -185,10 +185,10 @@ func Load(ctx context.Context, cfg Config, versions map[string]int64, fill func(
 		}
 		_, knows, err := p.GetVersions(ctx)
 		if err != nil {
-			return fmt.Errorf("store: versions of %s: %w", d.name, err)
+			return fmt.Errorf("store: read schema version of %s: %w", d.name, err)
 		}
 		if versions[d.name] > knows {
-			return fmt.Errorf("%w: its tables of %s are of version %d, this program knows %d", ErrNewer, d.name, versions[d.name], knows)
+			return fmt.Errorf("%w: schema %s has version %d, this binary supports up to %d", ErrNewer, d.name, versions[d.name], knows)
 		}
 		if versions[d.name] > 0 {
 			if _, err := p.UpTo(ctx, versions[d.name]); err != nil {

@@ -21,10 +21,10 @@ func (s *Store) migrate(ctx context.Context) error {
 		providers[i] = p
 		has, knows, err := p.GetVersions(ctx)
 		if err != nil {
-			return fmt.Errorf("store: versions of %s: %w", d.name, err)
+			return fmt.Errorf("store: read schema version of %s: %w", d.name, err)
 		}
 		if has > knows {
-			return fmt.Errorf("%w: its tables of %s are of version %d, this program knows %d: start the program that wrote it, or restore a backup from before the upgrade", ErrNewer, d.name, has, knows)
+			return fmt.Errorf("%w: schema %s has version %d, this binary supports up to %d: run the version that wrote it, or restore a backup from before the upgrade", ErrNewer, d.name, has, knows)
 		}
 	}
 	for i, p := range providers {
@@ -59,7 +59,7 @@ func (s *Store) migrationDB() (*sql.DB, goose.Dialect) {
 	case *postgresEngine:
 		return e.db, goose.DialectPostgres
 	}
-	panic("store: an engine without migrations")
+	panic("store: engine has no migrations")
 }
 
 // Check prepares every query of every domain, and says which of them this engine does not take.

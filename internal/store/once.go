@@ -50,7 +50,7 @@ func (s *Store) Once(ctx context.Context, k Key, f func(*Tx) ([]byte, error)) (r
 // Once is Store.Once for who has a transaction already.
 func (tx *Tx) Once(k Key, f func(*Tx) ([]byte, error)) (response []byte, repeated bool, err error) {
 	if k.Scope == "" || k.ID == "" || len(k.ID) > 200 {
-		return nil, false, fmt.Errorf("store: an idempotency key has a scope and 1 to 200 bytes, not %d", len(k.ID))
+		return nil, false, fmt.Errorf("store: idempotency key needs a scope and an ID of 1 to 200 bytes, got %d bytes", len(k.ID))
 	}
 	sum := sha256.Sum256(k.Request)
 	var request []byte

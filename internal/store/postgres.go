@@ -35,7 +35,7 @@ func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
 		return nil, err // pgx keeps the password out of it
 	}
 	if host := unprotected(cfg, s.cfg.Database); host != "" {
-		return nil, fmt.Errorf("PostgreSQL on %s, and no sslmode in its address: want sslmode=verify-full, or sslmode=disable if nobody else is on the way there", host)
+		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
 	if cfg.ValidateConnect == nil {
 		cfg.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
@@ -86,9 +86,9 @@ func (e *postgresEngine) durable(ctx context.Context) error {
 	}
 	switch {
 	case version < oldest:
-		return fmt.Errorf("PostgreSQL %d.%d is too old: 15 or later is needed", version/10000, version%10000)
+		return fmt.Errorf("PostgreSQL %d.%d is too old: 15 or later is required", version/10000, version%10000)
 	case fsync != "on" || commit == "off" || commit == "local":
-		return fmt.Errorf("PostgreSQL would not keep what it acknowledges (fsync %s, synchronous_commit %s): set both to on", fsync, commit)
+		return fmt.Errorf("PostgreSQL commits are not durable (fsync %s, synchronous_commit %s): set both to on", fsync, commit)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (e *postgresEngine) transaction(ctx context.Context, o *sql.TxOptions, f fu
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing; what f left undone ends with it, or with the connection
 	if err := f(&Tx{ctx: ctx, on: numbered{tx}, verdict: e.verdict}); err != nil {
 		if pg := (*pgconn.PgError)(nil); o.ReadOnly && errors.As(err, &pg) && pg.Code == readOnly {
-			return fmt.Errorf("store: a view cannot write: %s", pg.Message) // and no sign of a failover
+			return fmt.Errorf("store: write in a read-only transaction: %s", pg.Message) // and no sign of a failover
 		}
 		return err
 	}

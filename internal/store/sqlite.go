@@ -96,7 +96,7 @@ func (e *sqliteEngine) durable(ctx context.Context) error {
 		return err
 	}
 	if journal != "wal" || synchronous != 2 {
-		return fmt.Errorf("SQLite would not keep what it acknowledges here (journal_mode %s, synchronous %d, wanted wal and 2): put the file on a local disk", journal, synchronous)
+		return fmt.Errorf("SQLite commits are not durable (journal_mode %s, synchronous %d, want wal and 2): put the file on a local disk", journal, synchronous)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (e *sqliteEngine) serve(ctx context.Context) error {
 	}
 }
 
-var errGroup = errors.New("store: the transaction that it was to be committed with failed")
+var errGroup = errors.New("store: group commit failed")
 
 // commit runs a write, and those that wait by then, in one transaction of the database. Each has a savepoint of its own, so that
 // one which fails takes nobody along.

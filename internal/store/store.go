@@ -1,12 +1,19 @@
-// Package store keeps what must not be lost: one schema and one query text on two engines, an SQLite file beside the appliance or
-// PostgreSQL (15 and later) behind it. docs/storage.md tells operators about both.
+// Package store implements durable SQL storage with one schema and one set of queries on two
+// engines: a local SQLite file, or PostgreSQL 15 and later.
 //
-// It owns the connections, the transactions and the versions of the schema; the SQL belongs to each Domain. It promises that
-// what Update has acknowledged is on the disk, and with synchronous standbys on theirs; that transactions are as if one ran after
-// the other, on both engines; that conflicts and failovers are tried again for a bounded time, which is then told; that an
-// outcome that nobody can know is called ErrUnknown and never success; and that a database which a newer program wrote is not touched.
+// Declare tables and queries with [NewDomain], call [Open], then use [Store.Update] and
+// [Store.View]. The package owns connections, transactions and schema versions; each Domain owns
+// its SQL. docs/storage.md covers both engines for operators.
 //
-// It has no objects, builds no queries and caches no rows. Secrets are for the caller to encrypt before they come here.
+// Guarantees:
+//   - A write that Update has acknowledged is on disk, including on synchronous standbys.
+//   - Transactions are serializable on both engines.
+//   - Conflicts and failovers are retried for a bounded time, and then reported.
+//   - A commit whose outcome cannot be determined returns ErrUnknown, never success.
+//   - A database written by a newer version is not modified.
+//
+// There is no object mapping, query builder or row cache. Callers must encrypt secrets before
+// storing them.
 package store
 
 import (
@@ -23,10 +30,10 @@ import (
 // Errors to match. ErrUnknown is the one to take seriously: the write may be there or not. Once knows how to go on.
 var (
 	ErrNone    = errors.New("store: no such row")
-	ErrUnknown = errors.New("store: whether it was written is not known: repeat it under the same idempotency key")
-	ErrNewer   = errors.New("store: the database was written by a newer program")
+	ErrUnknown = errors.New("store: commit outcome unknown: retry with the same idempotency key")
+	ErrNewer   = errors.New("store: database was written by a newer version")
 	ErrClosed  = errors.New("store: closed")
-	ErrReused  = errors.New("store: the idempotency key was used for another request")
+	ErrReused  = errors.New("store: idempotency key was already used for a different request")
 )
 
 // Config is where the database is and what is in it.
@@ -152,7 +159,7 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 		err := try()
 		if err == nil {
 			if waited {
-				s.cfg.Log.Info("database reached again", "after", time.Since(begin).Round(time.Millisecond))
+				s.cfg.Log.Info("database connection restored", "after", time.Since(begin).Round(time.Millisecond))
 			}
 			return nil
 		}
@@ -165,12 +172,12 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 		case unreachable:
 			s.counts.waits.Add(1)
 			if !waited {
-				s.cfg.Log.Warn("database not reachable, trying again", "for", s.cfg.Patience, "err", err)
+				s.cfg.Log.Warn("database unavailable, retrying", "for", s.cfg.Patience, "err", err)
 			}
 			waited, most = true, 500*time.Millisecond
 		}
 		if time.Since(begin) >= s.cfg.Patience || ctx.Err() != nil {
-			return fmt.Errorf("store: gave up after %d tries in %v: %w", attempt, time.Since(begin).Round(time.Millisecond), errors.Join(ctx.Err(), err))
+			return fmt.Errorf("store: gave up after %d attempts in %v: %w", attempt, time.Since(begin).Round(time.Millisecond), errors.Join(ctx.Err(), err))
 		}
 		pause = min(2*pause, most)
 		wait := time.NewTimer(pause/2 + rand.N(pause)) // those that clashed should not meet again

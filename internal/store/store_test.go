@@ -461,7 +461,7 @@ func TestPostgresElsewhereIsProtected(t *testing.T) {
 		"host=/run/postgresql,127.0.0.1 user=u":         false,
 	} {
 		_, err := store.Open(over, store.Config{Database: address})
-		if err == nil || strings.Contains(err.Error(), "want sslmode") != refused {
+		if err == nil || strings.Contains(err.Error(), "has no sslmode") != refused {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"hash"
 )
 
-var errKeyMarshal = errors.New("stun: a key is not marshalled")
+var errKeyMarshal = errors.New("stun: refusing to marshal a key")
 
 // Key is the HMAC-SHA1 key of a short-term credential, ready for use (RFC 8489 §9.1). It
 // keeps scratch state, so it belongs to one goroutine at a time.

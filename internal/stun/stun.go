@@ -1,16 +1,17 @@
-// Package stun reads and writes STUN Binding messages for ICE connectivity checks.
+// Package stun parses and writes STUN Binding messages for ICE connectivity checks.
 //
-// It owns the wire form of RFC 8489 (header, attributes, short-term integrity,
-// fingerprint), the ICE attributes of RFC 8445 §7.1 and the nomination value of
-// draft-thatcher-ice-renomination.
+// Start with [Message.Parse] and [Append]. The package covers the wire format of RFC 8489 (header,
+// attributes, short-term integrity, fingerprint), the ICE attributes of RFC 8445 §7.1, and the
+// nomination value of draft-thatcher-ice-renomination.
 //
-// It promises that a Message that parsed is well-formed as a whole, that nothing an
-// attacker can append behind the integrity attribute is ever handed out, and that parsing,
-// checking and appending allocate nothing.
+// Guarantees:
+//   - A Message that parses is well-formed as a whole.
+//   - Attributes that an attacker could append after the integrity attribute are never returned.
+//   - Parsing, verifying and appending do not allocate.
 //
-// It keeps no transactions, sends nothing and decides nothing: retransmission, roles and
-// credentials lookup belong to sfu/transport. Long-term credentials, TURN methods and
-// RFC 3489 messages without the magic cookie are out of its scope.
+// The package tracks no transactions and sends nothing: retransmission, roles and credential lookup
+// belong to sfu/transport. Long-term credentials, TURN methods and RFC 3489 messages without the
+// magic cookie are out of scope.
 package stun
 
 // HeaderLen is the length of the fixed STUN header (RFC 8489 §5).

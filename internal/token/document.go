@@ -18,11 +18,11 @@ func (v *Verifier) VerifyDocument(kind, document string) ([]byte, error) {
 	signed, mark, ok := cutLast(document)
 	body, isKind := strings.CutPrefix(signed, kind+".")
 	if !ok || !isKind || kind+"." == prefix || strings.ContainsAny(document, "\r\n") {
-		return nil, fmt.Errorf("%w: no document of the kind %s", ErrInvalid, kind)
+		return nil, fmt.Errorf("%w: not a document of kind %s", ErrInvalid, kind)
 	}
 	signature, err := encoding.DecodeString(mark)
 	if err != nil || len(signature) != ed25519.SignatureSize || !v.signed([]byte(signed), signature) {
-		return nil, fmt.Errorf("%w: wrong signature of a document", ErrInvalid)
+		return nil, fmt.Errorf("%w: wrong document signature", ErrInvalid)
 	}
 	text, err := encoding.DecodeString(body)
 	if err != nil {

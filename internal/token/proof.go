@@ -107,7 +107,7 @@ func Prove(signer crypto.Signer, message []byte) ([]byte, error) {
 	}
 	var parts struct{ R, S *big.Int }
 	if rest, err := asn1.Unmarshal(der, &parts); err != nil || len(rest) > 0 {
-		return nil, errors.New("token: prove: the signer does not sign as ECDSA does")
+		return nil, errors.New("token: prove: signer returned an invalid ECDSA signature")
 	}
 	out := make([]byte, 64)
 	parts.R.FillBytes(out[:32])

@@ -40,7 +40,7 @@ func LoadSeed(path string) (Seed, error) {
 	}
 	s, err := ParseSeed([]byte(text))
 	if err != nil {
-		return Seed{}, fmt.Errorf("token: seed: %s does not hold 64 hexadecimal digits; restore it or remove it to get a new one (links and tokens made before stop working)", path)
+		return Seed{}, fmt.Errorf("token: seed: %s does not contain 64 hexadecimal digits; restore it, or remove it to generate a new seed (existing links and tokens stop working)", path)
 	}
 	return s, nil
 }
@@ -73,7 +73,7 @@ func (s Seed) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 
 // MarshalText refuses, and so do JSON and TOML with it.
 func (s Seed) MarshalText() ([]byte, error) {
-	return nil, errors.New("token: a seed is not marshalled")
+	return nil, errors.New("token: refusing to marshal a seed")
 }
 
 // Bearer is an opaque secret that is compared, not verified: the owner's token. It cannot be printed by accident.
@@ -90,7 +90,7 @@ func LoadBearer(path string) (Bearer, string, error) {
 		return Bearer{}, "", fmt.Errorf("token: bearer: %w", err)
 	}
 	if len(text) < 16 {
-		return Bearer{}, "", fmt.Errorf("token: bearer: %s holds %d characters, at least 16 are needed; remove it to get a new one", path, len(text))
+		return Bearer{}, "", fmt.Errorf("token: bearer: %s contains %d characters, at least 16 are required; remove it to generate a new token", path, len(text))
 	}
 	return NewBearer(text), text, nil
 }

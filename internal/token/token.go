@@ -1,10 +1,16 @@
-// Package token makes and verifies the signed tokens that Sotto hands out: short texts that say what their bearer may do, for
-// whom and until when.
+// Package token signs and verifies Sotto's tokens: short strings that state what their bearer may
+// do, for which audience and until when.
 //
-// A token is "st1." then the claims and an Ed25519 signature over everything before it, both base64url. Whoever verifies needs
-// the public key only, so a part that checks tokens cannot make them. The package promises that a token that verifies was signed
-// by a known key for the audience asked for and has not expired; it keeps no record, so a token cannot be taken back before it
-// expires: make them short-lived. It does not know what a room or a role means.
+// Start with [NewSigner] and [NewVerifier]. A token is "st1." followed by the claims and an Ed25519
+// signature over everything before it, both in base64url.
+//
+// Guarantees:
+//   - A token that verifies was signed by a known key for the requested audience and has not
+//     expired.
+//   - Verifying needs only the public key, so a component that checks tokens cannot issue them.
+//
+// The package keeps no state, so a token cannot be revoked before it expires: keep lifetimes short.
+// It does not interpret rooms or roles.
 package token
 
 import (
@@ -115,7 +121,7 @@ func (s *Signer) Sign(c Claims) (string, error) {
 	signed := prefix + encoding.EncodeToString(text)
 	token := signed + "." + encoding.EncodeToString(ed25519.Sign(s.key, []byte(signed)))
 	if len(token) > MaxLen {
-		return "", fmt.Errorf("token: sign: %d bytes are too many", len(token))
+		return "", fmt.Errorf("token: sign: token too large (%d bytes)", len(token))
 	}
 	return token, nil
 }
@@ -162,7 +168,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 		return Claims{}, fmt.Errorf("%w: malformed claims", ErrInvalid)
 	}
 	if p.Audience != audience {
-		return Claims{}, fmt.Errorf("%w: it is for %q, not %q", ErrAudience, p.Audience, audience)
+		return Claims{}, fmt.Errorf("%w: got %q, want %q", ErrAudience, p.Audience, audience)
 	}
 	c := Claims{
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),

@@ -220,7 +220,7 @@ func (p *portable) Post(b []byte, path Path) error {
 
 // Steer is refused: there is nothing to steer between.
 func (p *portable) Steer([]Steered) (int, error) {
-	return 0, &listenError{"steer to", p.local, errors.ErrUnsupported}
+	return 0, &listenError{"set up steering for", p.local, errors.ErrUnsupported}
 }
 
 // Queues returns none: they are not this system's.
@@ -228,7 +228,7 @@ func (p *portable) Queues() []int { return nil }
 
 // Choose is refused as Steer is.
 func (p *portable) Choose(int) error {
-	return &listenError{"choose among the sockets of", p.local, errors.ErrUnsupported}
+	return &listenError{"attach reuseport program to", p.local, errors.ErrUnsupported}
 }
 
 // Close closes the socket. A second Close does nothing.

@@ -117,7 +117,7 @@ func (s *Socket) setAside(cfg Config) error {
 	}
 	s.aside = fd
 	if err := unix.EpollCtl(s.wait.epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Fd: int32(fd)}); err != nil {
-		return &listenError{"wait for", cfg.Listen, err}
+		return &listenError{"set up polling for", cfg.Listen, err}
 	}
 	setBuffer(fd, unix.SO_RCVBUFFORCE, unix.SO_RCVBUF, cfg.ReceiveBuffer)
 	gro := s.features.GRO && unix.SetsockoptInt(fd, unix.SOL_UDP, unix.UDP_GRO, 1) == nil
@@ -129,7 +129,7 @@ func (s *Socket) setAside(cfg Config) error {
 // setUp gives the bound socket all but its address.
 func (s *Socket) setUp(cfg Config) error {
 	if err := s.wait.open(s.fd); err != nil {
-		return &listenError{"wait for", cfg.Listen, err}
+		return &listenError{"set up polling for", cfg.Listen, err}
 	}
 
 	s.features.LocalAddr = true
@@ -185,13 +185,13 @@ func (s *Socket) bindTo(cfg Config, how sharing, family int, addr netip.Addr) (f
 	}
 	fd, err = unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
-		return fail("socket for", err)
+		return fail("create socket for", err)
 	}
 	s.inet6 = family == unix.AF_INET6
 
 	if how == further {
 		if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1); err != nil {
-			return fail("reuse port of", err)
+			return fail("set SO_REUSEPORT on", err)
 		}
 	}
 	var sa unix.Sockaddr
@@ -201,11 +201,11 @@ func (s *Socket) bindTo(cfg Config, how sharing, family int, addr netip.Addr) (f
 			only = 0
 		}
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, only); err != nil {
-			return fail("choose families of", err)
+			return fail("set IPV6_V6ONLY on", err)
 		}
 		zone, err := zoneIndex(addr.Zone())
 		if err != nil {
-			return fail("find zone of", err)
+			return fail("resolve zone of", err)
 		}
 		sa = &unix.SockaddrInet6{Addr: addr.As16(), Port: int(cfg.Listen.Port()), ZoneId: zone}
 	} else {
@@ -220,7 +220,7 @@ func (s *Socket) bindTo(cfg Config, how sharing, family int, addr netip.Addr) (f
 			err = unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_PKTINFO, 1)
 		}
 		if err != nil {
-			return fail("ask for local addresses of", err)
+			return fail("enable packet info on", err)
 		}
 	}
 	// A kernel without it only leaves ReceiveDrops at zero.
@@ -230,12 +230,12 @@ func (s *Socket) bindTo(cfg Config, how sharing, family int, addr netip.Addr) (f
 	}
 	if how == first { // only now: it was to fail if somebody was there before
 		if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1); err != nil {
-			return fail("reuse port of", err)
+			return fail("set SO_REUSEPORT on", err)
 		}
 	}
 	bound, err := unix.Getsockname(fd)
 	if err != nil {
-		return fail("name of", err)
+		return fail("get local address of", err)
 	}
 	switch b := bound.(type) {
 	case *unix.SockaddrInet4:

@@ -13,7 +13,7 @@ func (s *Socket) Steer(rows []Steered) (int, error) {
 	}
 	fprog := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	if err := unix.SetsockoptSockFprog(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_REUSEPORT_CBPF, &fprog); err != nil {
-		return 0, &listenError{"steer to", s.local, err}
+		return 0, &listenError{"set up steering for", s.local, err}
 	}
 	return taken, nil
 }
@@ -30,7 +30,7 @@ func (s *Socket) Queues() []int {
 // Choose has an eBPF program (BPF_PROG_TYPE_SK_REUSEPORT) do for s's group what that of Steer does, in its place. The group keeps it.
 func (s *Socket) Choose(program int) error {
 	if err := unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_REUSEPORT_EBPF, program); err != nil {
-		return &listenError{"choose among the sockets of", s.local, err}
+		return &listenError{"attach reuseport program to", s.local, err}
 	}
 	return nil
 }

@@ -1,20 +1,25 @@
-// Package udp owns one UDP socket of a shard: datagrams in by the batch, datagrams out
-// by the batch, and the shard's sleep between the two.
+// Package udp implements a shard's UDP socket: batched receive, batched send, and the shard's sleep
+// between the two.
 //
-// What can wait ([Socket.ReceiveAside]) has a queue of its own, where the system can keep it apart: feedback on arrivals, reports of
-// who only receives, checks of connectivity and their answers. It is half of all datagrams of a large meeting and nearly all of one where
-// nobody speaks; nothing hangs on a few milliseconds more of it, and a sleeping thread is costly to wake.
+// Start with [Listen] or [ListenGroup]. On Linux the socket uses recvmmsg and sendmmsg, with GSO
+// and GRO if the kernel supports them (detected once, and disabled where a path rejects them). On
+// other systems a slower, portable implementation uses net.UDPConn.
 //
-// It promises that a reply can leave from the very address that was asked (the local
-// address is part of every [Path]), that nothing on the way allocates, that one bad
-// destination never holds up the datagrams to others, and that whatever was lost is
-// counted. On Linux it is recvmmsg and sendmmsg with segmentation offload in both
-// directions where the kernel has it (detected once, given up where a path refuses it);
-// elsewhere a portable stand-in does the same over net.UDPConn, only slower.
+// Where the system can separate them, delay-tolerant datagrams go to a low-priority queue
+// ([Socket.ReceiveAside]): transport feedback, receiver reports, and connectivity checks with their
+// responses. They are half of all datagrams in a large meeting and nearly all in a silent one. A
+// few milliseconds of delay do them no harm, and waking a sleeping thread is expensive.
 //
-// It does not know what is in a datagram beyond [Classify] and what can wait looks like from outside, keeps no table of peers,
-// runs no goroutine, and reads the clock only to tell how long a datagram has waited. A Socket belongs to one thread; only Wake, Post,
-// Stats, Features and LocalAddr may be called from others.
+// Guarantees:
+//   - A reply can be sent from the local address that received the request; every [Path] includes
+//     it.
+//   - Receiving and sending do not allocate.
+//   - A failing destination never delays datagrams to other destinations.
+//   - Every dropped datagram is counted.
+//
+// The package inspects datagrams only for [Classify] and to select the queue. It keeps no peer
+// table, starts no goroutine, and reads the clock only to measure queueing delay. A Socket belongs
+// to one thread; only Wake, Post, Stats, Features and LocalAddr may be called from others.
 package udp
 
 import (

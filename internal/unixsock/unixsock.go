@@ -1,7 +1,8 @@
-// Package unixsock reaches services of this machine by their Unix sockets.
+// Package unixsock connects to local services over Unix sockets and verifies the listening user.
 //
-// It promises that nothing is said to another user's process that listens in a service's place: the folder of a socket belongs to the service,
-// and who listens there has to be whose folder it is. That holds on Linux; other systems are asked nothing.
+// [Dial] sends nothing to another user's process that impersonates a service: the socket's
+// directory belongs to the service, and the listener must run as that directory's owner. This check
+// is done on Linux only.
 package unixsock
 
 import (
@@ -14,7 +15,7 @@ import (
 )
 
 // ErrStranger is a socket on which somebody else listens than the service.
-var ErrStranger = errors.New("another user listens there")
+var ErrStranger = errors.New("socket is served by an unexpected user")
 
 // Dial connects to a socket.
 func Dial(ctx context.Context, path string) (net.Conn, error) {
@@ -42,7 +43,7 @@ func known(c *net.UnixConn, path string) error {
 		return err
 	}
 	if whose := owner(info); whose != listens {
-		return fmt.Errorf("%s: %w: %d, and the folder belongs to %d. Nothing was said to him. If he is the service, give him a folder of his own: chown %d %s", path, ErrStranger, listens, whose, listens, folder)
+		return fmt.Errorf("%s: %w: uid %d, but the directory belongs to uid %d; nothing was sent. If that user runs the service, give it its own directory: chown %d %s", path, ErrStranger, listens, whose, listens, folder)
 	}
 	return nil
 }

@@ -1,29 +1,25 @@
-// Package srtp protects and opens RTP and RTCP packets: SRTP and SRTCP by
-// RFC 3711 (AES_CM_128_HMAC_SHA1_80) and RFC 7714 (AEAD_AES_128_GCM,
-// AEAD_AES_256_GCM), under the profile numbers of DTLS-SRTP (RFC 5764).
+// Package srtp implements SRTP and SRTCP according to RFC 3711 (AES_CM_128_HMAC_SHA1_80) and
+// RFC 7714 (AEAD_AES_128_GCM, AEAD_AES_256_GCM), with the profile numbers of DTLS-SRTP (RFC 5764).
 //
-// It owns the key derivation, the cryptographic context of one direction of
-// one session, and that context's binary form. A Context is plain state (the
-// master key, and a 48-bit index and a window of 512 indices per SSRC) and
-// is used by one goroutine: the shard that owns the session.
+// Derive keys with [SplitExported] or [NewKeys], then call [New]. A [Context] is the cryptographic
+// context for one direction of one session. It is plain, serializable state (the master key, and
+// per SSRC a 48-bit index and a window of 512 indices) and is used by one goroutine: the shard that
+// owns the session.
 //
-// It promises:
+// Guarantees:
+//   - No SRTP or SRTCP index is used twice under one key. The sender tracks its indices in a
+//     window, and indices older than the window count as used. A lease (Context.Lease) bounds the
+//     indices that may be used until another node holding a copy of the state has agreed.
+//   - A Context restored on another node with the correct skip continues, with its rollover
+//     counter, beyond everything that the original may have sent. A restored receiver still rejects
+//     packets that it has already seen.
+//   - There is no allocation per packet if dst has capacity for the result.
+//   - Key material cannot be printed or marshalled, except by AppendState. Its output is as secret
+//     as the keys, and the caller must encrypt it.
 //
-//   - No SRTP or SRTCP index is used twice under one key. The sender's
-//     indices are remembered in a window, what has left the window counts as
-//     used, and a lease (Context.Lease) bounds what may be used before
-//     another node that holds a copy of the state has agreed.
-//   - A Context restored elsewhere with the right skip continues beyond
-//     everything the first one may have sent, with its roll-over counter, and
-//     a restored receiver goes on refusing what it has already seen.
-//   - No allocation per packet, if dst has room for the result.
-//   - Nothing that holds key material can be printed or marshalled except by
-//     AppendState, whose output is as secret as the keys and is sealed by the
-//     caller.
-//
-// It does not parse RTP beyond sequence number and SSRC, does not negotiate,
-// and knows no MKI, no re-keying by key derivation rate (RFC 3711 §4.3.1; it
-// is zero in DTLS-SRTP), no encrypted header extensions (RFC 6904, RFC 9335).
+// The package reads only the sequence number and SSRC of an RTP header and does not negotiate. It
+// supports no MKI, no key derivation rate (RFC 3711 §4.3.1; zero in DTLS-SRTP) and no encrypted
+// header extensions (RFC 6904, RFC 9335).
 package srtp
 
 import (
@@ -40,18 +36,18 @@ var (
 	ErrShort          = errors.New("srtp: packet too short")
 	ErrTooManyStreams = errors.New("srtp: too many streams")
 	ErrIndexReused    = errors.New("srtp: index already used")
-	ErrLease          = errors.New("srtp: lease of indices is used up")
+	ErrLease          = errors.New("srtp: index lease exhausted")
 	ErrExhausted      = errors.New("srtp: key exhausted")
 	ErrState          = errors.New("srtp: malformed state")
-	ErrStateVersion   = errors.New("srtp: unknown version of state")
+	ErrStateVersion   = errors.New("srtp: unknown state version")
 )
 
 var (
 	errProfile = errors.New("srtp: unknown profile")
-	errKeySize = errors.New("srtp: wrong length of master key or salt")
+	errKeySize = errors.New("srtp: wrong master key or salt length")
 	errNoKeys  = errors.New("srtp: empty or zeroised keys")
-	errRole    = errors.New("srtp: operation of the other role")
-	errStream  = errors.New("srtp: stream of another context")
+	errRole    = errors.New("srtp: operation not valid for the context's role")
+	errStream  = errors.New("srtp: stream belongs to another context")
 	errHeader  = errors.New("srtp: header does not carry the index and SSRC of the stream")
 	errLong    = errors.New("srtp: packet too long")
 )

@@ -1,31 +1,34 @@
-// Package bwe estimates what one receiver's path can carry, and shares it out between the streams that the receiver is sent.
+// Package bwe estimates the available bandwidth to one receiver and allocates it among the streams
+// sent to that receiver.
 //
-// It owns two things. Estimator, one for each receiving session, learns from feedback on the arrival of what was sent
-// (transport-wide feedback, or RFC 8888), and where a receiver has neither from its own estimate (REMB) or from the losses in
-// its reports. Allocate, a pure function, turns an estimate into one choice for each stream.
-//
-// Estimator promises: a queue that builds up is answered within one feedback, by a lower Target and, when it is deep, by
-// Congested; a path that gives no delay but loses packets at random is not taken for a full one; the target never rises
-// without packets that arrived at that rate. A node mostly sends less than the path could carry, because layers are steps:
-// while it does, the target stays where it was proven, and probes (Want, Probe) prove more before a layer is switched up.
-//
-// It works on the delay in one direction against the lowest of the last seconds, rather than on its slope alone: the least of
-// several packets is free of jitter, and a level cannot be missed by a feedback that was lost. When backing off does not drain
-// the queue, it is somebody else's; then delay is put aside and loss decides, so that a greedy flow does not starve us.
-//
-// Nothing here does I/O, reads a clock, takes a lock or allocates per packet: the record of what is in flight grows by
-// doubling to what the path needs, and stays. Time is handed in, as monotonic nanoseconds. It does not pace and does not make
-// probes' packets: the sender does, by PacingRate and Probe.
-//
-// The life of an Estimator:
+// Each receiving session has an [Estimator]. It uses per-packet arrival feedback (transport-wide
+// feedback or RFC 8888), and falls back to REMB or the loss in receiver reports. [Allocate], a pure
+// function, turns an estimate into one choice per stream. Typical use:
 //
 //	e := bwe.New(bwe.Config{})
-//	e.Sent(seq, size, bwe.NoProbe, now)     // each packet, as it leaves
-//	e.TransportFeedback(twcc, now)          // each feedback, as it comes
-//	next := e.Tick(now)                     // when next has come, and after feedback
-//	e.Want(upgrade, now)                    // what Allocate says that the next step needs
-//	for p, ok := e.Probe(now); ok; …        // each time the pacer runs, behind the media
-//	bwe.Allocate(e.Target(), …)             // when Target has moved
+//	e.Sent(seq, size, bwe.NoProbe, now)     // for each packet sent
+//	e.TransportFeedback(twcc, now)          // for each feedback packet
+//	next := e.Tick(now)                     // at time next, and after feedback
+//	e.Want(upgrade, now)                    // the bitrate that Allocate needs for the next step
+//	for p, ok := e.Probe(now); ok; …        // each time the pacer runs, after the media
+//	bwe.Allocate(e.Target(), …)             // when Target has changed
+//
+// Guarantees:
+//   - A growing queue lowers Target within one feedback packet; a deep queue also sets Congested.
+//   - Random loss without added delay is not mistaken for congestion.
+//   - The target never rises unless packets have arrived at that rate. Because layers are discrete
+//     steps, a node usually sends less than the path can carry. The target then stays at the
+//     acknowledged bitrate, and probes (Want, Probe) confirm more before a layer is switched up.
+//   - There is no I/O, clock access, locking or per-packet allocation. The table of packets in
+//     flight doubles as needed and never shrinks. Time is passed in as monotonic nanoseconds.
+//
+// The estimator compares one-way delay with the minimum of the last few seconds, rather than using
+// only its gradient: the minimum over several packets is free of jitter, and a lost feedback packet
+// cannot hide a level. If backing off does not drain the queue, a competing flow is filling it; the
+// estimator then ignores delay and uses loss, so that the competing flow does not starve it.
+//
+// The package neither paces nor generates probe packets; the sender does, using PacingRate and
+// Probe.
 package bwe
 
 import "math"

@@ -1,17 +1,23 @@
-// Package data carries application data between the members of a conference: data channels (RFC 8831, RFC 8832) over SCTP over the
-// DTLS that their media was agreed by.
+// Package data forwards application data between the members of a conference, using data channels
+// (RFC 8831, RFC 8832) over SCTP on each member's existing DTLS association.
 //
-// It owns the SCTP associations of those members who have asked for data, and the goroutines of these. What a member sends on a
-// channel goes to every other member of the room, on a channel of its own with the same label and the same reliability, whose
-// protocol names the sender: one channel for each channel that each other member has opened, made with the first message. Payloads
-// are passed on as they are. It promises that neither packets of media nor a fast member wait for a slow one longer than
-// Config.Patience, that what waits for a member is bounded, and that Hub.Close returns when all its goroutines are gone.
+// Start with [NewHub], [Hub.Room] and [Room.Join]. The package owns the SCTP associations of
+// members that requested data, and their goroutines. A message sent on a channel is forwarded
+// unchanged to every other member of the room. Each receiver gets a separate channel per sender's
+// channel, opened with the first message; it has the same label and reliability, and its protocol
+// field identifies the sender.
 //
-// What a receiver does not take in time is dealt with by the sender's choice of reliability. A channel that may lose messages loses
-// its oldest ones. A reliable one holds the sender back until the receiver has taken half a queue, and when that has lasted for
-// Config.Patience the receiver's channel is closed and both are told why.
+// Guarantees:
+//   - Neither media packets nor a fast member wait longer than Config.Patience for a slow member.
+//   - The data queued for a member is bounded.
+//   - If a receiver falls behind on a partially reliable channel, the oldest messages are dropped.
+//   - If it falls behind on a reliable channel, the sender is held back until half the queue has
+//     drained. After Config.Patience the receiver's channel is closed, and both members get the
+//     reason.
+//   - Hub.Close returns after all goroutines have exited.
 //
-// It knows no roles, stores nothing, and opens nothing that the members have sealed among themselves.
+// The package has no notion of roles, stores nothing, and does not decrypt end-to-end encrypted
+// payloads.
 package data
 
 import (

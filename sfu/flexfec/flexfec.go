@@ -1,10 +1,16 @@
-// Package flexfec makes the parity from which a receiver restores lost RTP packets without asking for them, in the form that browsers
-// take: draft-ietf-payload-flexible-fec-scheme-03, not the later one of RFC 8627.
+// Package flexfec generates FlexFEC packets, from which a receiver recovers lost RTP packets
+// without retransmission. It uses the format that browsers accept,
+// draft-ietf-payload-flexible-fec-scheme-03, not the later RFC 8627.
 //
-// It promises that any two packets of a group, its parity counted in, can be restored one after the other, each from a parity packet
-// that lacks nothing else. It does not look into payloads, so that they may be encrypted end to end, and it does not allocate.
+// Start with [Group].
 //
-// It does not send, decode or read a clock, and does not know when parity is worth its bytes.
+// Guarantees:
+//   - Any two lost packets of a group, FEC packets included, can be recovered one after the other,
+//     each from an FEC packet that is missing only that packet.
+//   - Payloads are not inspected, so they may be encrypted end to end.
+//   - Nothing allocates.
+//
+// The package does not send, decode or read a clock, and does not decide when FEC is worthwhile.
 package flexfec
 
 import (

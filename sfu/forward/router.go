@@ -1,12 +1,20 @@
-// Package forward is the fan-out of the media path: it takes the decrypted packets of a shard's sessions, finds the publication
-// each belongs to, and sends it, rewritten, into every leg that shows that publication. It owns what is between: the reception
-// state of published streams, the history they are repaired from, the numbering of every leg, and the RTCP of both sides.
+// Package forward implements the fan-out of the media path: it matches each decrypted packet of a
+// shard's sessions to its publication, and sends a rewritten copy on every leg bound to that
+// publication.
 //
-// It promises that a leg's sequence numbers, timestamps and SSRC go on without a break whatever publication or layer it shows,
-// that a duplicate is never forwarded, and that nothing is allocated, locked or logged per packet.
+// Create a [Router] with [New], add sessions with [Router.NewPeer], and feed it through
+// [Router.RTP] and [Router.RTCP]. The package owns the reception state of published streams, their
+// retransmission history, the sequence numbering of every leg, and RTCP in both directions.
 //
-// It does not know conferences, permissions or SDP: package sfu tells it which track a leg shows. Everything in it belongs to one
-// shard and may be called from its thread only. Time is monotonic nanoseconds, handed in.
+// Guarantees:
+//   - A leg's sequence numbers, timestamps and SSRC stay continuous across publication and layer
+//     switches.
+//   - Duplicate packets are never forwarded.
+//   - There is no allocation, locking or logging per packet.
+//
+// The package has no notion of conferences, permissions or SDP; package sfu binds tracks to legs.
+// All state belongs to one shard and may be used only from its thread. Time is passed in as
+// monotonic nanoseconds.
 package forward
 
 import (

@@ -1,10 +1,14 @@
-// Package history keeps the last packets of a stream, so that a subscriber that asks for one again can have it.
+// Package history caches a stream's most recent packets for retransmission.
 //
-// A Ring owns one reference to each buffer it keeps and promises to give each back: when it is overwritten, when it is too
-// old, when the ring is released. It finds a packet by its extended sequence number in constant time and allocates only
-// when it grows.
+// Create a [Ring] with [New]. Like the rest of the packet path, it belongs to one shard.
 //
-// It does not send, does not know what RTX is and reads no clock. Like all of the packet path it belongs to one shard.
+// Guarantees:
+//   - The ring holds one reference to each buffer, and releases it when the packet is overwritten
+//     or expires, or when the ring is released.
+//   - Lookup by extended sequence number takes constant time.
+//   - The ring allocates only when it grows.
+//
+// The package does not send packets, handle RTX or read a clock.
 package history
 
 import (

@@ -1,10 +1,17 @@
-// Package icetcp is ICE over TCP, passive (RFC 6544): clients connect, and each datagram of ICE, DTLS and SRTP is a frame of RFC 4571.
+// Package icetcp implements passive ICE-TCP (RFC 6544): clients connect, and each ICE, DTLS or SRTP
+// datagram travels in an RFC 4571 frame.
 //
-// It owns the connections and their buffers. It promises that nobody waits for a client that is too slow (it loses frames instead, and is
-// hung up on when it takes nothing for ten seconds), that a connection over which nobody has been answered for half a minute is closed,
-// that there is a most of connections, of which no network takes all, and that Close returns when everything is closed.
+// Create a [Server] with [New]. It owns the connections and their buffers.
 //
-// It knows nothing of what is in a frame: who is answered is decided by whom the frames are delivered to.
+// Guarantees:
+//   - A slow client never blocks the sender. Its frames are dropped, and it is disconnected after
+//     accepting no data for ten seconds.
+//   - A connection on which the server has not responded for 30 seconds is closed.
+//   - The number of connections is limited, and no single network can take all of them.
+//   - Close returns after everything is closed.
+//
+// The package does not inspect frames; the receiver of the frames decides which clients get a
+// response.
 package icetcp
 
 import (
@@ -228,7 +235,7 @@ type frames struct {
 	used int // of these, of frames that were returned
 }
 
-var errTooLong = errors.New("icetcp: a frame longer than any datagram")
+var errTooLong = errors.New("icetcp: frame exceeds the maximum datagram size")
 
 // next returns the next frame, which is the caller's until he asks for another. Empty ones are skipped.
 func (f *frames) next() ([]byte, error) {

@@ -1,17 +1,24 @@
-// Package layer chooses, packet by packet, which layers of a published video reach one receiver, and makes what is left look whole.
+// Package layer selects, per packet, which layers of a published video reach a receiver, and
+// rewrites the remaining packets into a consistent stream.
 //
-// It owns three things. A Parser, one for each received stream, reads what a packet's clear bytes say of its frame: the payload
-// descriptors of VP8 (RFC 7741) and VP9 (RFC 9628), and for any codec the dependency descriptor
-// (https://aomediacodec.github.io/av1-rtp-spec/, appendix A). A Selector, one for each leg, says of every packet whether it is sent,
-// and switches: down at once, up only where the stream allows it. A Stamp, a small value, says how the packet is changed on its
-// way: picture ids, TL0PICIDX, KEYIDX, frame numbers, the marker and the active decode targets.
+// It has three parts:
+//   - A [Parser], one per received stream, reads frame information from a packet's unencrypted
+//     bytes: the payload descriptors of VP8 (RFC 7741) and VP9 (RFC 9628), and for any codec the
+//     dependency descriptor (https://aomediacodec.github.io/av1-rtp-spec/, appendix A).
+//   - A [Selector], one per leg, decides whether each packet is forwarded. It switches down
+//     immediately, and up only at a switching point.
+//   - A [Stamp] is a small value that describes how to rewrite a packet: picture ID, TL0PICIDX,
+//     KEYIDX, frame number, marker bit and active decode targets.
 //
-// It promises that a receiver never gets a frame whose references were withheld, that the numbers it sees go on forward over
-// drops, switches and rebindings, that a packet sent again gets the same bytes, and that no input makes it panic or allocate. It
-// needs nothing of the payload behind the descriptor.
+// Guarantees:
+//   - A receiver never gets a frame whose references were withheld.
+//   - The rewritten counters keep increasing across drops, switches and rebindings.
+//   - A retransmitted packet has the same bytes as the original.
+//   - No input causes a panic or an allocation.
+//   - The payload after the descriptor is not needed.
 //
-// It does not number packets, keep time, ask for key frames or decide which layers a receiver deserves: package sfu/forward does
-// the first three, sfu/bwe the last. Everything here belongs to one shard.
+// Package sfu/forward assigns sequence numbers, keeps time and requests key frames; sfu/bwe chooses
+// a receiver's target layers. All state belongs to one shard.
 package layer
 
 // Info is what a packet's clear bytes say of the frame that it is part of. It holds no view of the packet, and is good for as long

@@ -1,8 +1,14 @@
-// Package quality says how good a sound or a picture arrives, as a number that people would give it, from what the node knows of its
-// way: docs/quality.md has the figures and where they come from.
+// Package quality estimates the perceived quality of received audio or video, as an opinion score,
+// from the node's statistics about the path. docs/quality.md gives the model and its sources.
 //
-// It promises that a score lies between 1 (bad) and 5 (nothing to complain of), that it falls when any figure gets worse, and that a
-// grade does not flicker. It measures nothing itself, and holds no clock.
+// Start with [Sample.Score] and [Meter].
+//
+// Guarantees:
+//   - A score is between 1 (bad) and 5 (excellent).
+//   - The score falls when any input gets worse.
+//   - A grade does not flap.
+//
+// The package takes no measurements and reads no clock.
 package quality
 
 import (

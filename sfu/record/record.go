@@ -1,13 +1,21 @@
-// Package record writes what a conference's participants publish to disk: a file for each track and a manifest that says whose
-// it is, when it began, how files lie beside each other in time, and what is missing (docs/recording.md).
+// Package record writes a conference's published tracks to disk: one file per track, and a manifest
+// that lists each track's publisher, start time, time alignment and gaps (docs/recording.md).
 //
-// It takes packets from rings of package tap, in a goroutine of its own for each recording: a slow or full disk costs the
-// recording packets, which the manifest counts, and the packet path nothing. It promises that no name in the file system comes
-// from a participant; that every file is playable up to the last second or so, and the manifest whole, whenever the process is
-// killed; that memory is bounded by the number of tracks; and that Close returns when nothing of it runs any more.
+// Create a [Recorder] with [New] and call [Recorder.Start]. Each recording reads packets from the
+// rings of package tap in its own goroutine.
 //
-// It decrypts nothing. What is encrypted end to end, because it was told so or because it does not read as its codec, it stores
-// as the packets that came. It knows no roles and asks nobody whether a recording is allowed: that is for signaling.
+// Guarantees:
+//   - A slow or full disk never affects the packet path. The recording loses packets, and the
+//     manifest counts them.
+//   - No file or directory name comes from a participant.
+//   - If the process is killed, every file is playable up to about the last second, and the
+//     manifest is complete.
+//   - Memory use is bounded by the number of tracks.
+//   - Close returns after all goroutines have exited.
+//
+// The package decrypts nothing. A track that is declared end-to-end encrypted, or that does not
+// parse as its codec, is stored as raw packets. Package signaling decides whether recording is
+// allowed.
 package record
 
 import (
@@ -27,7 +35,7 @@ import (
 // Errors that callers match.
 var (
 	ErrClosed = errors.New("record: closed")
-	ErrNoRoom = errors.New("record: the disk has no room for recordings")
+	ErrNoRoom = errors.New("record: not enough disk space for recordings")
 )
 
 // Config is what a Recorder is made of. Directory must be set.
@@ -87,7 +95,7 @@ func New(cfg Config, log *slog.Logger) (*Recorder, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Directory == "" {
-		return nil, errors.New("record: no directory")
+		return nil, errors.New("record: no directory configured")
 	}
 	if err := os.MkdirAll(cfg.Directory, 0o700); err != nil {
 		return nil, fmt.Errorf("record: %w", err)
@@ -117,7 +125,7 @@ func (r *Recorder) survey() error {
 		m.State, m.Reason = StateInterrupted, Crash
 		m.EndedAt = &m.UpdatedAt
 		if err := writeManifest(path, &m); err != nil {
-			r.log.Warn("record: mark an interrupted recording", slog.String("recording", d.Name()), slog.Any("error", err))
+			r.log.Warn("record: marking an interrupted recording failed", slog.String("recording", d.Name()), slog.Any("error", err))
 		}
 	}
 	return nil

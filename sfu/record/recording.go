@@ -195,7 +195,7 @@ func (r *Recording) check(now time.Time) {
 		r.failing = time.Time{}
 	case r.failing.IsZero():
 		r.failing = now
-		r.log.Warn("record: the disk takes no data")
+		r.log.Warn("record: disk writes are failing")
 	case now.Sub(r.failing) > failPatience:
 		r.giveUp(DiskFail)
 	}
@@ -213,7 +213,7 @@ func (r *Recording) giveUp(reason Reason) {
 		return
 	}
 	r.gaveUp = true
-	r.log.Warn("record: cannot go on", slog.String("reason", string(reason)))
+	r.log.Warn("record: recording aborted", slog.String("reason", string(reason)))
 	if r.owner != nil {
 		r.owner.RecordingFails(r, reason)
 	}
@@ -243,7 +243,7 @@ func (r *Recording) save(now time.Time) {
 	}
 	r.savedAt, r.manifest.UpdatedAt = now, now
 	if err := writeManifest(r.dir, &r.manifest); err != nil {
-		r.log.Warn("record: write the manifest", slog.Any("error", err))
+		r.log.Warn("record: writing the manifest failed", slog.Any("error", err))
 		return
 	}
 	for _, t := range r.tracks {

@@ -25,7 +25,7 @@ const (
 )
 
 // ErrState is returned for a checkpoint that this version cannot read.
-var ErrState = errors.New("rtcp: unreadable reception state")
+var ErrState = errors.New("rtcp: malformed reception state")
 
 // Reception is what a receiver keeps about one stream of a remote sender: the extended sequence number (RFC 3550 §A.1),
 // losses (§A.3) and jitter (§A.8), and the last sender report.

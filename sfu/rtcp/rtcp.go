@@ -1,18 +1,22 @@
-// Package rtcp reads and writes the RTCP packets that the media node speaks, and keeps the estimators behind them.
+// Package rtcp parses and writes the RTCP packets that the media node uses, and keeps the
+// per-stream state that feedback is generated from.
 //
-// It owns three things: views over received compounds (Iterator and the Parse functions), writers that append single
-// packets to a caller's buffer (the Append functions), and the per-stream state that feedback is made of: Reception
-// (loss, jitter, report blocks), NACKGenerator (which packets to ask for again, and when) and TWCCRecorder
-// (transport-wide arrival times).
+// Read compound packets with [Iterator] and the Parse functions; write packets to a buffer with the
+// Append functions. The per-stream state is [Reception] (loss, jitter, report blocks),
+// [NACKGenerator] (which packets to request, and when) and [TWCCRecorder] (transport-wide arrival
+// times).
 //
-// It promises: nothing here does I/O, reads a clock, takes a lock or allocates per packet. Time is handed in, as
-// monotonic nanoseconds; NTP time is handed in where a report needs it. A view refers to the bytes it was parsed from
-// and is valid as long as they are. Every parser checks all lengths before it answers true, so that the iterators of a
-// parsed view cannot run past the end.
+// Guarantees:
+//   - There is no I/O, clock access, locking or per-packet allocation. Time is passed in as
+//     monotonic nanoseconds, and as NTP time where a report needs it.
+//   - A parsed view aliases its input and is valid as long as the input is.
+//   - Every parser checks all lengths before it returns true, so the iterators of a parsed view
+//     cannot run past the end.
 //
-// It does not encrypt (perc/srtp does), does not decide to whom feedback goes or how often (sfu does; docs/rtcp.md has
-// the table), and does not estimate bandwidth. Of extended reports (RFC 3611) only what gives receivers the round trip
-// time is read; APP packets can be seen through Packet but are not opened.
+// The package does not encrypt (see perc/srtp), schedule or route feedback (see sfu and
+// docs/rtcp.md), or estimate bandwidth. From extended reports (RFC 3611) it reads only the blocks
+// that give receivers the round-trip time. APP packets are visible through Packet but are not
+// parsed.
 package rtcp
 
 import "encoding/binary"

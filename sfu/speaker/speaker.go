@@ -1,16 +1,21 @@
-// Package speaker finds out who speaks, from the audio levels that clients put into their packets (RFC 6464).
+// Package speaker detects the active speaker from the audio levels in RTP packets (RFC 6464).
 //
-// A Detector owns the levels of one conference. It promises calm: a noise shorter than 100 ms never makes a speaker,
-// however loud; another speaker takes over only when clearly louder for 300 ms, or when the current one has fallen
-// silent; and two seconds after everybody has, there is none.
+// A [Detector] holds the levels of one conference. It also ranks concurrent speakers, to select the
+// audio that is forwarded.
 //
-// It also keeps the order in which those who speak at one time are worth hearing, with calm of another kind: whoever
-// begins is in it with the first packet, so that no word loses its beginning, and stays a while after the last, so that
-// none loses its end. Where more speak than can be heard, one comes before another only by speaking clearly louder, or
-// when the other has paused.
+// Guarantees:
+//   - A noise shorter than 100 ms never makes a participant the active speaker, however loud it is.
+//   - Another participant takes over only after being clearly louder for 300 ms, or when the active
+//     speaker is silent.
+//   - After two seconds of silence there is no active speaker.
+//   - A participant enters the ranking with the first packet of speech and stays for a while after
+//     the last, so that words are not clipped.
+//   - When more participants speak than can be forwarded, one overtakes another only by being
+//     clearly louder or when the other pauses.
+//   - The detector allocates only when a new participant starts to speak.
 //
-// It reads no clock and opens no packet; levels and times are handed in. It believes the levels: a client can lie about
-// its own. It does not lock: whoever owns the conference calls it. It allocates only when somebody new speaks up.
+// Levels and times are passed in; the package reads no clock and parses no packets. It trusts the
+// levels, so a client can misreport its own. There is no locking; the conference's owner calls it.
 package speaker
 
 import "slices"

@@ -1,10 +1,16 @@
-// Package tap carries what one publication brings from the packet path to a reader outside of it, a recorder: copies of its
-// packets, its sender reports, and the moments when it was muted, in order, over a ring of bounded size.
+// Package tap passes one publication from the packet path to a reader outside it, such as a
+// recorder: copies of its packets, its sender reports and its mute changes, in order, through a
+// bounded ring.
 //
-// It promises that Put neither blocks, allocates nor wakes anybody; that what finds no room is left out and counted, packets
-// first, so that the few records that are no packets still find some; and that one goroutine may put while another takes.
+// Create a [Ring] with [NewRing].
 //
-// It does not know what is in a packet, and it does not wait: the reader looks again when it thinks fit.
+// Guarantees:
+//   - Put never blocks, allocates or wakes another goroutine.
+//   - When the ring is full, records are dropped and counted. Packets are dropped first, which
+//     leaves capacity for the few other records.
+//   - One goroutine may call Put while another calls Take.
+//
+// The package does not inspect packets and never waits; the reader polls.
 package tap
 
 import (

@@ -67,7 +67,7 @@ func (c *Config) check() error {
 	case c.MaxSessions < 0:
 		return errors.New("transport: config: negative number of sessions")
 	case c.ConnectTimeout < 0:
-		return errors.New("transport: config: negative connect time-out")
+		return errors.New("transport: config: negative connect timeout")
 	}
 	if c.MaxSessions == 0 {
 		c.MaxSessions = defaultMaxSessions

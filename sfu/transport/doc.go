@@ -1,26 +1,22 @@
-// Package transport is the media transport of one shard: ICE, the hand-over of
-// DTLS datagrams, and the SRTP leg of every session, over one UDP socket.
+// Package transport implements a shard's media transport over one UDP socket: ICE, dispatch of DTLS
+// datagrams, and the SRTP leg of every session.
 //
-// It owns the table of sessions (by id and by remote address), their ICE
-// credentials and paths, their SRTP contexts and their timers. A session is
-// plain state: Session.Checkpoint turns all of it into bytes and Mux.Restore
-// turns the bytes back into a session, in this process or in another.
+// Start with [NewMux]. A [Mux] owns the session table (by ID and by remote address) and each
+// session's ICE credentials, paths, SRTP contexts and timers. A session is plain state:
+// Session.Checkpoint serializes it, and Mux.Restore restores it in this process or another.
 //
-// It promises:
-//   - The server is a full ICE agent, always controlling (RFC 8445 §6.1.1), and
-//     never uses the candidates of a client. Nothing leaves for an address from
-//     which no authenticated Binding request has come. The one exception is the
-//     plain answer to a Binding request without USERNAME, which is rate-limited.
-//   - Media leaves only by the nominated path, and only as long as the peer
-//     consents (RFC 7675).
-//   - The RTP path, in and out, allocates nothing; there is no lock, no
-//     goroutine, no clock reading and no log line in this package. Time is
-//     handed in as monotonic nanoseconds; what happened is counted.
-//   - A restored session never uses an SRTP index that the first owner may
-//     still use, as long as the first owner keeps to the lease it was granted.
+// Guarantees:
+//   - The server is a full ICE agent, is always controlling (RFC 8445 §6.1.1), and never uses a
+//     client's candidates. It sends nothing to an address from which it has not received an
+//     authenticated Binding request. The only exception is the rate-limited response to a Binding
+//     request without USERNAME.
+//   - Media is sent only on the nominated path, and only while the peer consents (RFC 7675).
+//   - Receiving and sending RTP does not allocate. The package has no locks, goroutines, clock
+//     access or logging: time is passed in as monotonic nanoseconds, and events are counted.
+//   - A restored session never uses an SRTP index that the previous owner may still use, provided
+//     that the previous owner respects its lease.
 //
-// It does not run handshakes (package handshake does, off the packet thread),
-// does not know what an RTP stream means (sfu/forward does), reads no SDP, and
-// opens no socket. Everything here belongs to one goroutine; nothing is safe for
-// concurrent use unless its comment says so.
+// The package does not run DTLS handshakes (package handshake does, off the packet thread),
+// interpret RTP streams (sfu/forward does), parse SDP or open sockets. All state belongs to one
+// goroutine; nothing is safe for concurrent use unless its comment says so.
 package transport

@@ -12,7 +12,7 @@ import (
 // What Open and Restore refuse.
 var (
 	ErrTooManySessions = errors.New("transport: too many sessions")
-	ErrDuplicate       = errors.New("transport: session is already here")
+	ErrDuplicate       = errors.New("transport: session already exists")
 )
 
 // Never is the deadline of who waits for nothing.
@@ -76,7 +76,7 @@ func NewMux(cfg Config, out Output, handler Handler, handshaker Handshaker) (*Mu
 	}
 	var seed [8]byte
 	if !m.draw(seed[:]) {
-		return nil, errors.New("transport: source of randomness failed")
+		return nil, errors.New("transport: random source failed")
 	}
 	m.random = binary.BigEndian.Uint64(seed[:]) | 1
 	return m, nil
@@ -91,7 +91,7 @@ func (m *Mux) Open(id SessionID, now int64) (*Session, error) {
 	s := newSession(m, id)
 	g, ok := m.newGeneration(id, 0)
 	if !ok {
-		return nil, errors.New("transport: source of randomness failed")
+		return nil, errors.New("transport: random source failed")
 	}
 	s.current = g
 	m.sessions[id] = s

@@ -14,7 +14,7 @@ import (
 var (
 	ErrNotReady      = errors.New("transport: session is not ready to send")
 	ErrOver          = errors.New("transport: session has failed, is closed or is frozen")
-	ErrRemoteParams  = errors.New("transport: malformed ICE credentials of the peer")
+	ErrRemoteParams  = errors.New("transport: malformed remote ICE credentials")
 	ErrRemoteChanged = errors.New("transport: peer changed its credentials without an ICE restart")
 	ErrNoPath        = errors.New("transport: no path to the peer is known yet")
 	ErrNotStandby    = errors.New("transport: session is not a standby")

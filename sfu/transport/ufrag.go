@@ -37,7 +37,7 @@ type UfragKey struct {
 }
 
 // ErrSecret is what every attempt to marshal a sealed type returns.
-var ErrSecret = errors.New("transport: secrets are not marshalled")
+var ErrSecret = errors.New("transport: refusing to marshal a secret")
 
 // NewUfragKey makes a key of at least 16 secret bytes.
 func NewUfragKey(secret []byte) (UfragKey, error) {

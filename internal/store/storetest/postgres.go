@@ -272,6 +272,6 @@ func Need(t testing.TB) {
 		if testing.Short() {
 			t.Skip("no PostgreSQL here")
 		}
-		t.Fatal("no PostgreSQL here: `make deps` brings it")
+		t.Fatal("PostgreSQL is not installed: run `make deps`")
 	}
 }

@@ -1,9 +1,12 @@
-// Package storetest runs tests on both engines of the store. A package whose tests use it has
+// Package storetest runs tests against both storage engines.
+//
+// A package that uses it declares
 //
 //	func TestMain(m *testing.M) { storetest.Main(m) }
 //
-// so that one PostgreSQL serves all its tests. It listens on a socket in a folder of its own and ends with them; no service of the
-// machine is used or touched. Without PostgreSQL tests on it are skipped under -short and fail otherwise.
+// so that all of its tests share one PostgreSQL server. That server listens on a socket in its own
+// directory and stops when the tests end; no system service is used or changed. If PostgreSQL is
+// not installed, its tests are skipped under -short and fail otherwise.
 package storetest
 
 import (

@@ -1,5 +1,5 @@
-// Package flexfectest is the receiving end of FlexFEC for tests. It shares no code with package flexfec, trusts its input and knows
-// the shortest mask only.
+// Package flexfectest implements a FlexFEC [Receiver] for tests. It shares no code with package
+// flexfec, trusts its input, and supports only the shortest mask.
 package flexfectest
 
 import (

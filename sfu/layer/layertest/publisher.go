@@ -1,8 +1,9 @@
-// Package layertest has what tests of switched layers need: publishers of every kind of stream, whose payload is noise behind what is
-// clear, and receivers that decode what comes of it and forgive nothing.
+// Package layertest supports tests of layer switching: publishers for every kind of stream, with
+// random payload after the unencrypted headers, and strict receivers that verify the result.
 //
-// It writes and reads the formats by the book and shares no code with package layer, so that neither excuses the other's mistakes. It
-// encodes no pictures.
+// Start with [New] and [NewReceiver]. The package implements the formats from their specifications
+// and shares no code with package layer, so that the two cannot mask each other's bugs. It does not
+// encode video.
 package layertest
 
 import (

@@ -20,7 +20,7 @@ import (
 // exporterLabel is that of RFC 5764 §4.2.
 const exporterLabel = "EXTRACTOR-dtls_srtp"
 
-var errFingerprint = errors.New("handshake: certificate is not the one that the answer names")
+var errFingerprint = errors.New("handshake: certificate does not match the SDP fingerprint")
 
 // association is one session's DTLS, from its ClientHello to the end of its handshake.
 // What comes after that is parked.

@@ -1,25 +1,26 @@
-// Package handshake runs the DTLS side of a transport: the handshake as server, the
-// SRTP keys that come out of it, and close_notify both ways.
+// Package handshake implements the DTLS side of a transport: the server handshake, the export of
+// SRTP keys, and close_notify in both directions.
 //
-// It owns the server's certificate and one association per session. During its
-// handshake that is a goroutine, those that pion/dtls needs, and a bounded queue of
-// incoming datagrams, into which the packet thread puts copies. After it the association
-// is parked: what is left are the keys of the record layer and the server's last flight,
-// and a record that comes is dealt with where it comes. Everything for the packet thread
-// is posted to it.
+// Start with [NewPool]. A [Pool] owns the server's certificate and one association per session.
+// During the handshake, an association has a goroutine, those of pion/dtls, and a bounded queue
+// into which the packet thread copies incoming datagrams. Afterwards it is parked: only the record
+// layer keys and the server's last flight remain, and incoming records are handled inline. Results
+// are posted to the packet thread.
 //
-// It promises that no method which the packet thread calls ever blocks, that at most
-// Config.Limit handshakes are under way at a time, that those of one address leave room
-// for others, that one which drags on makes room when there is none, that a handshake ends
-// within Config.Timeout, that a finished one costs no goroutine, no timer and less than a
-// kilobyte, that a parked association acts once on a record that its keys authenticate and
-// on nothing else, and that no goroutine is left after Close.
+// Guarantees:
+//   - No method that the packet thread calls ever blocks.
+//   - At most Config.Limit handshakes are in progress, and one address cannot use all of them. At
+//     the limit, a stalled handshake is evicted.
+//   - A handshake ends within Config.Timeout.
+//   - A completed handshake costs no goroutine, no timer and less than a kilobyte.
+//   - A parked association acts only on records that its keys authenticate, and on each only once.
+//   - No goroutine remains after Close.
 //
-// It does not check cookies: a ClientHello reaches it only from an address that has
-// passed ICE, which proves more than a HelloVerifyRequest (RFC 6347 §4.2.1). It keeps
-// nothing of an association but what the close needs; there is no resumption, no second
-// handshake. Application data (RFC 6347 §4.1) goes through the connection that Data returns,
-// for those who have asked for it; to all others it is nothing.
+// There is no cookie exchange: a ClientHello arrives only from an address that has passed ICE,
+// which is stronger evidence than a HelloVerifyRequest (RFC 6347 §4.2.1). An association keeps only
+// the state needed to close it; there is no resumption or renegotiation. Application data
+// (RFC 6347 §4.1) passes through the connection that Data returns, and is discarded for sessions
+// that have not requested it.
 package handshake
 
 import (
@@ -114,7 +115,7 @@ type Pool struct {
 func NewPool(cfg Config) (*Pool, error) {
 	switch {
 	case cfg.Post == nil:
-		return nil, errors.New("handshake: config: no way to post results")
+		return nil, errors.New("handshake: config: no function to post results")
 	case cfg.Limit < 0 || cfg.Timeout < 0 || cfg.MTU < 0:
 		return nil, errors.New("handshake: config: negative limit")
 	}

@@ -1,7 +1,9 @@
-// Package transporttest is the other side of a transport for tests that need no socket: a client that does ICE with the real
-// codec, keys of a handshake that never was, and a Handshaker that only takes notes. It is for tests only.
+// Package transporttest provides the remote side of a transport for tests without sockets: an ICE
+// client that uses the real STUN codec, keys from a simulated handshake, and a Handshaker that only
+// records its calls.
 //
-// Time and network are the test's: an Agent is given datagrams and returns datagrams.
+// Start with [NewAgent]. The test controls time and the network: an Agent takes datagrams and
+// returns datagrams.
 package transporttest
 
 import (

@@ -1,14 +1,19 @@
-// Package container turns received RTP into files that players open: it puts the packets of a video stream together to pictures
-// (VP8, VP9, H.264, AV1), and writes Ogg with Opus, WebM and Matroska with video, and rtpdump with whatever cannot be read.
+// Package container writes received RTP to playable files: it reassembles video frames (VP8, VP9,
+// H.264, AV1) and writes Ogg for Opus, WebM and Matroska for video, and rtpdump for streams that it
+// cannot parse.
 //
-// It promises that a file is playable up to its last whole page or cluster at any moment, whatever happens to the process; that
-// a write that fails leaves no half of a page or cluster in the middle of the file, so that the same writer may go on when there
-// is room again; that a picture with a missing packet is never written, nor one that needs it; and that no input makes a
-// depacketizer panic or hold more than the bounds stated here.
+// Start with [NewDepacketizer], [NewOgg], [NewMatroska] or [NewDump].
 //
-// It knows no clocks but those of its callers, opens no files, decodes nothing, and puts no two tracks into one file: tracks of a
-// meeting begin and end by themselves, and are put side by side afterwards by what a manifest says. It is not for the packet
-// path: it allocates.
+// Guarantees:
+//   - A file is always playable up to its last complete page or cluster, even if the process dies.
+//   - A failed write leaves no partial page or cluster in the middle of the file, so the writer can
+//     continue when disk space is available again.
+//   - A frame with a missing packet is never written, nor is a frame that depends on it.
+//   - No input makes a depacketizer panic or exceed its documented memory limits.
+//
+// The package uses only its callers' clocks, opens no files and decodes nothing. Each file holds
+// one track, because a meeting's tracks start and end independently; they are aligned afterwards
+// using the manifest. The package allocates, so it must not be used on the packet path.
 package container
 
 import (

@@ -74,7 +74,7 @@ func NewMatroska(w io.WriterAt, cfg VideoConfig) (*Matroska, error) {
 	case rtp.H264:
 		codec, doctype = "V_MPEG4/ISO/AVC", "matroska"
 	default:
-		return nil, fmt.Errorf("container: no Matroska mapping of %v", cfg.Codec)
+		return nil, fmt.Errorf("container: no Matroska mapping for %v", cfg.Codec)
 	}
 	m := &Matroska{out: sink{w: w}, spacing: 1}
 
@@ -144,7 +144,7 @@ func (m *Matroska) Write(at int64, key bool, picture []byte) error {
 		return nil
 	}
 	if len(picture) > maxPicture {
-		return fmt.Errorf("%w: a picture of %d bytes", ErrTooLarge, len(picture))
+		return fmt.Errorf("%w: frame of %d bytes", ErrTooLarge, len(picture))
 	}
 	ms := max(0, (at+5e5)/1e6)
 	if m.any {

@@ -1,9 +1,8 @@
-// Package shardtest runs a transport over a real loopback socket, with a client to talk
-// to it. It is for tests only.
+// Package shardtest runs a transport on a real loopback socket, with a client, for tests.
 //
-// It owns a Shard (socket, Mux, handshake pool and the goroutine that serves them) and a
-// Peer (a UDP socket that answers ICE checks and carries DTLS and SRTP). Both end with
-// the test. Nothing here sleeps: who waits, waits for a condition, with a deadline.
+// [New] starts a [Shard] (socket, Mux, handshake pool and their goroutine), and [NewPeer] a [Peer]
+// (a UDP socket that answers ICE checks and carries DTLS and SRTP). Both stop when the test ends.
+// Nothing sleeps: every wait is for a condition, with a deadline.
 package shardtest
 
 import (
