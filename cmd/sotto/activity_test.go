@@ -4,10 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,11 +17,7 @@ import (
 	"github.com/pion/logging"
 	pion "github.com/pion/turn/v5"
 
-	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
-	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/store/storetest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -119,31 +113,6 @@ func TestActivity(t *testing.T) {
 	}
 	if exit, out, problem := r.ctl(t, "activity", "--kind", "security", "--since", "1h"); exit != 0 || !strings.Contains(out, "without the admin token") || strings.Contains(out, "meeting.opened") {
 		t.Errorf("%d %s %s", exit, out, problem)
-	}
-}
-
-// Row AU2: a request whose handler panics is a failure that is recorded; one that a handler breaks off is none.
-func TestPanicIsRecorded(t *testing.T) {
-	failures := activity.NewFailures(slog.DiscardHandler)
-	d := newDeeds(config.Activity{}, storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain), slog.New(failures), obs.NewMetrics("test"))
-	for _, p := range []any{http.ErrAbortHandler, "index out of range"} {
-		mux := http.NewServeMux()
-		mux.Handle("/api/", d.watch(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(p) }), slog.New(failures)))
-		func() {
-			defer func() {
-				if got := recover(); got != p {
-					t.Errorf("the server sees %v", got)
-				}
-			}()
-			mux.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/api/secret-room", nil))
-		}()
-	}
-	got, err := d.Activity(t.Context(), admin.ActivityQuery{Kind: "failure"})
-	if err != nil || len(got) != 1 || got[0].Event != "request failed" || got[0].Reason != "path=/api/ err=panic: index out of range" {
-		t.Errorf("%+v, %v", got, err)
-	}
-	if err := d.close(); err != nil {
-		t.Error(err)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/config"
 )
@@ -17,7 +19,7 @@ import (
 // A closed room is closed on the machine that the backup of a running one was restored to, and its tokens are good there.
 func TestBackupOfARunningAppliance(t *testing.T) {
 	r := start(t, t.TempDir(), anyPorts)
-	if err := os.WriteFile(webhookSecretFile(r.dir), []byte("whsec_c2VjcmV0"), 0o600); err != nil {
+	if err := os.WriteFile(datadir.WebhookSecret(r.dir), []byte("whsec_c2VjcmV0"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, opened, _ := r.ctl(t, "conferences", "open")
@@ -48,8 +50,8 @@ func TestBackupOfARunningAppliance(t *testing.T) {
 		{1, "exists", []string{"backup", "-output", file, "-key-file", private}},
 		{1, "12 characters", []string{"backup", "-output", file + "2", "-passphrase-file", short}},
 		{2, "passphrase-file", []string{"backup", "-output", file + "2"}},
-		{0, "is good", []string{"restore", "-verify", "-from", file, "-key-file", private}},
-		{0, "is good", []string{"restore", "-verify", "-from", byPhrase, "-passphrase-file", phrase}},
+		{0, "is valid", []string{"restore", "-verify", "-from", file, "-key-file", private}},
+		{0, "is valid", []string{"restore", "-verify", "-from", byPhrase, "-passphrase-file", phrase}},
 		{1, "private keys", []string{"restore", "-verify", "-from", file, "-key-file", public}},
 		{1, "passphrase", []string{"restore", "-verify", "-from", file, "-passphrase-file", phrase}},
 		{1, "serves", []string{"restore", "-force", "-from", file, "-key-file", private}},
@@ -102,9 +104,9 @@ func TestRestoreIncremental(t *testing.T) {
 	if code, _, errs := r.ctl(t, "conferences", "close", roomOf(t, opened)); code != 0 {
 		t.Fatalf("close: %s", errs)
 	}
-	what := coreOf(config.Default(), r.dir)
+	what := backups.Core(config.Default(), r.dir)
 	there, elsewhere := t.TempDir(), t.TempDir()
-	name, source := backup.Name{Of: "core", Made: time.Unix(0, 0)}, backup.Source{Dir: what.dir, Files: what.files, Store: what.store}
+	name, source := backup.Name{Of: "core", Made: time.Unix(0, 0)}, backup.Source{Dir: what.Dir, Files: what.Files, Store: what.Store}
 	put := func(name backup.Name) (string, backup.Manifest) {
 		t.Helper()
 		file, err := os.Create(filepath.Join(there, name.String()))
@@ -129,13 +131,13 @@ func TestRestoreIncremental(t *testing.T) {
 			t.Errorf("%v: %d, %s%s", args, code, out, errs)
 		}
 	}
-	verify(0, "is good: ", "-from", part)
+	verify(0, "is valid: ", "-from", part)
 	moved := filepath.Join(elsewhere, "full")
 	if err := os.Rename(full, moved); err != nil {
 		t.Fatal(err)
 	}
 	verify(1, "-full", "-from", part)
-	verify(0, "is good: ", "-from", part, "-full", moved)
+	verify(0, "is valid: ", "-from", part, "-full", moved)
 }
 
 // Root restores a service for the user that it runs as, and takes nothing from its folder that he could not have read.
@@ -172,7 +174,7 @@ func TestBackupOfAnotherUser(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, name := range []string{database, filepath.Join(data, "static-seed"), filepath.Join(data, "lock")} {
-		if info, err := os.Stat(name); err != nil || owner(info) != his {
+		if info, err := os.Stat(name); err != nil || ownerOf(info) != his {
 			t.Errorf("%s is not his: %v, %v", name, info, err)
 		}
 	}

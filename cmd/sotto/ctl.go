@@ -17,10 +17,11 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // ctlCommand is the admin API in a terminal; its verbs are the API's.
@@ -226,31 +227,6 @@ func (v whipToken) Run(c *ctlCommand, env environment) error {
 	})
 }
 
-// Run makes credentials for the relay. They are a computation from the node's own secret, so that it is not asked.
-func (v turnCredentials) Run(c *ctlCommand, env environment) error {
-	cfg, dir, err := c.load(env)
-	if err != nil {
-		return err
-	}
-	seed, err := token.LoadSeed(seedFile(dir))
-	if err != nil {
-		return err
-	}
-	r := relayServers{cfg: cfg.TURN}
-	if err := r.prepare(seed); err != nil {
-		return err
-	}
-	issued, err := r.authority.Issue(v.User, time.Now().Add(v.Lifetime))
-	if err != nil {
-		return err
-	}
-	if c.JSON {
-		return json.NewEncoder(env.out).Encode(map[string]any{"username": issued.Username, "credential": issued.Password, "expiresAt": issued.Expires.UTC()})
-	}
-	_, err = fmt.Fprintf(env.out, "user      %s\npassword  %s\nuntil     %s\n", issued.Username, issued.Password, issued.Expires.Local().Format(time.DateTime))
-	return err
-}
-
 func (c *ctlCommand) token(env environment, path string, body map[string]any) error {
 	var out admin.Issued
 	return c.call(env, http.MethodPost, path, body, &out, func(w io.Writer) {
@@ -304,16 +280,16 @@ func (c *ctlCommand) connect(env environment) (*adminClient, error) {
 	base := c.URL
 	if base == "" {
 		base = "https://" + cfg.Server.AdminListen
-		if running, ok := readInstance(dir); ok {
+		if running, ok := supervisor.ReadInstance(dir); ok {
 			base = running.Admin
 		}
 	}
 	tokenFile, caFile := c.Token, c.CA
 	if tokenFile == "" {
-		tokenFile = adminTokenFile(dir)
+		tokenFile = datadir.AdminToken(dir)
 	}
 	if caFile == "" {
-		caFile = tlscert.CertFile(adminDir(dir))
+		caFile = tlscert.CertFile(datadir.Admin(dir))
 	}
 	token, err := os.ReadFile(tokenFile)
 	if err != nil {

@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
 // identityVerbs look after an identity service on this machine, by the socket that its operator alone can open: the token of the
@@ -134,7 +136,7 @@ func (c *ctlCommand) operator(env environment) (*adminClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	way := overUnix(cmp.Or(c.IdentitySocket, filepath.Join(identityDir(dir), operatorSocket)))
+	way := unixsock.Transport(cmp.Or(c.IdentitySocket, filepath.Join(datadir.Identity(dir), datadir.IdentityAdminSocket)))
 	return &adminClient{base: "http://identity", http: &http.Client{Transport: way}}, nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/pion/stun/v4"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 )
 
 // What the guard counts, by number.
@@ -84,7 +86,7 @@ func TestGuardOfSharedPort(t *testing.T) {
 	b.relayedBy("tcx", 0)
 	b.carry(relayed, peer, 20)
 
-	owner, err := os.ReadFile(ownerTokenFile(b.dir))
+	owner, err := os.ReadFile(datadir.OwnerToken(b.dir))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,11 @@ import (
 	"time"
 
 	client "github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/channel"
 	knowing "github.com/sotto-edge/sotto/kms/known"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -55,7 +57,7 @@ func serveIdentity(t *testing.T, dir string) *lines {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- identityServe{Data: identityDir(dir), Domain: "example.org"}.serve(ctx, environment{out: out, err: log, getenv: func(string) string { return "" }})
+		ended <- identityServe{Data: datadir.Identity(dir), Domain: "example.org"}.serve(ctx, environment{out: out, err: log, getenv: func(string) string { return "" }})
 	}()
 	t.Cleanup(func() {
 		stop()
@@ -63,7 +65,7 @@ func serveIdentity(t *testing.T, dir string) *lines {
 			t.Errorf("identity service: %v", err)
 		}
 	})
-	out.await(t, "Ctrl-C stops")
+	out.await(t, "Ctrl-C to stop")
 	return out
 }
 
@@ -75,7 +77,7 @@ func startIdentity(t *testing.T) *identityLab {
 	if claim == nil {
 		t.Fatalf("no claim code in\n%s", out)
 	}
-	l := &identityLab{running: start(t, dir, "[kms]\ndomain = \"\"\n"+ownPorts+"[identity]\ndomain = \"example.org\"\nfolder = \""+identityDoor(identityDir(dir))+"\"\n"), claim: claim[1]}
+	l := &identityLab{running: start(t, dir, "[kms]\ndomain = \"\"\n"+ownPorts+"[identity]\ndomain = \"example.org\"\nfolder = \""+datadir.IdentitySockets(datadir.Identity(dir))+"\"\n"), claim: claim[1]}
 	l.meet(t)
 	l.until(t, func() bool { _, err := os.Stat(filepath.Join(dir, "identity-issuer")); return err == nil }) // the appliance has heard of it
 	return l
@@ -249,7 +251,7 @@ func (l *identityLab) until(t *testing.T, f func() bool) {
 
 func (r *running) adminToken(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile(adminTokenFile(r.dir))
+	text, err := os.ReadFile(datadir.AdminToken(r.dir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,12 +267,12 @@ func TestIdentityRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	phrase, file := write(t, "phrase", "correct horse battery\n"), filepath.Join(t.TempDir(), "identity.age")
-	if out, err := separately("identity", "backup", "-data", identityDir(l.dir), "-output", file, "-passphrase-file", phrase); err != nil {
+	if out, err := separately("identity", "backup", "-data", datadir.Identity(l.dir), "-output", file, "-passphrase-file", phrase); err != nil {
 		t.Fatalf("backup: %v: %s", err, out)
 	}
 	elsewhere := shortDir(t)
 	for _, args := range [][]string{{"-verify"}, nil} {
-		if code, out, errs := shell(t, append([]string{"identity", "restore", "-data", identityDir(elsewhere), "-from", file, "-passphrase-file", phrase}, args...)...); code != 0 {
+		if code, out, errs := shell(t, append([]string{"identity", "restore", "-data", datadir.Identity(elsewhere), "-from", file, "-passphrase-file", phrase}, args...)...); code != 0 {
 			t.Fatalf("restore %v: %s%s", args, out, errs)
 		}
 	}
@@ -278,7 +280,7 @@ func TestIdentityRestore(t *testing.T) {
 	if strings.Contains(out.String(), "Claim code") {
 		t.Errorf("it has no account:\n%s", out)
 	}
-	restored, err := client.New(client.Config{Domain: "example.org", Key: l.keys[0], HTTP: overUnix(filepath.Join(identityDir(elsewhere), operatorSocket))})
+	restored, err := client.New(client.Config{Domain: "example.org", Key: l.keys[0], HTTP: unixsock.Transport(filepath.Join(datadir.Identity(elsewhere), datadir.IdentityAdminSocket))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -305,7 +307,7 @@ func TestIdentityDialsIn(t *testing.T) {
 	log := newLines()
 	service := run.NewChild(run.ChildConfig{Name: "identity", Log: slog.New(slog.NewTextHandler(log, nil)), Args: []string{
 		"identity", "serve", "-data", elsewhere, "-domain", "example.org", "-relay", strings.Replace(l.URL, "https:", "wss:", 1),
-		"-relay-roots", tlscert.CertFile(tlsDir(dir)), "-relay-token-file", known,
+		"-relay-roots", tlscert.CertFile(datadir.TLS(dir)), "-relay-token-file", known,
 	}})
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -317,7 +319,7 @@ func TestIdentityDialsIn(t *testing.T) {
 		}
 	})
 	log.await(t, "line to the relay")
-	code, out, errs := l.ctl(t, "-identity-socket", filepath.Join(elsewhere, operatorSocket), "organisations")
+	code, out, errs := l.ctl(t, "-identity-socket", filepath.Join(elsewhere, datadir.IdentityAdminSocket), "organisations")
 	claim := claimCode.FindString(out)
 	if claim == "" {
 		t.Fatalf("%d %s%s", code, out, errs)
@@ -346,9 +348,9 @@ func TestIdentityDialsIn(t *testing.T) {
 
 func TestIdentityServeRefuses(t *testing.T) {
 	for name, c := range map[string]identityServe{
-		"a certificate and no key":    {reachable: reachable{Cert: "x.pem"}},
+		"a certificate and no key":    {endpointFlags: endpointFlags{Cert: "x.pem"}},
 		"HTTPS without a certificate": {Listen: "127.0.0.1:0"},
-		"a relay and no token":        {reachable: reachable{Relay: "wss://example.org"}},
+		"a relay and no token":        {endpointFlags: endpointFlags{Relay: "wss://example.org"}},
 		"no domain":                   {Domain: "Example.org"},
 	} {
 		c.Data = filepath.Join(t.TempDir(), "i")

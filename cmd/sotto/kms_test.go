@@ -22,6 +22,8 @@ import (
 	"github.com/coder/websocket"
 
 	client "github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -214,12 +216,12 @@ func TestKMSServe(t *testing.T) {
 		t.Errorf("the audit has %v", events)
 	}
 
-	apart := kmsSealKey(l.cmd.Data)
+	apart := datadir.KMSSealKey(l.cmd.Data)
 	if err := os.Rename(apart, apart+".away"); err != nil {
 		t.Fatal(err)
 	}
 	l.start()
-	if err := <-l.ended; err == nil || !strings.Contains(err.Error(), "put it back") {
+	if err := <-l.ended; err == nil || !strings.Contains(err.Error(), "restore the file") {
 		t.Errorf("without the seal key: %v", err)
 	}
 	if _, err := os.Stat(apart); err == nil {
@@ -255,7 +257,7 @@ func (l *kmsLab) audited() []audit.Row {
 // TestKMSBehindRelay: the command without a socket of its own, dialled out to a relay (TD8).
 func TestKMSBehindRelay(t *testing.T) {
 	l := newKMSLab(t)
-	l.cmd.Bearer = write(t, "relay-token", "so_known\n")
+	l.cmd.RelayTokenFile = write(t, "relay-token", "so_known\n")
 	r := relay.New(relay.Config{Authorized: func(domain, bearer string) bool { return domain == "example.org" && bearer == "so_known" }})
 	web := httptest.NewServer(r)
 	defer web.Close()
@@ -301,7 +303,7 @@ func TestServeCarriesKMS(t *testing.T) {
 	if _, err := through(t.Context()); err == nil {
 		t.Error("there is a KMS before one runs")
 	}
-	l.cmd.Relay, l.cmd.Bearer, l.cmd.Roots = web, known, tlscert.CertFile(tlsDir(dir))
+	l.cmd.Relay, l.cmd.RelayTokenFile, l.cmd.RelayRoots = web, known, tlscert.CertFile(datadir.TLS(dir))
 	l.start()
 	alice := l.client("u_alice", through)
 	l.up(alice)
@@ -330,7 +332,7 @@ func TestServeRunsKMS(t *testing.T) {
 	dir := filepath.Join(above, "data")
 	r := start(t, dir, ownPorts+"[identity]\ndomain = \"\"\n")
 	l := newKMSLab(t)
-	l.domain, l.cmd.Data, l.ended = "localhost", kmsDir(dir), make(chan error)
+	l.domain, l.cmd.Data, l.ended = "localhost", datadir.KMS(dir), make(chan error)
 	status := func(part string) {
 		t.Helper()
 		until(t, part, func() bool {
@@ -338,12 +340,12 @@ func TestServeRunsKMS(t *testing.T) {
 			return code == http.StatusOK && strings.Contains(text, part)
 		})
 	}
-	status("kms: not ready: nobody is let in")
+	status("kms: not ready: no token issuer")
 	issuer, err := os.ReadFile(l.cmd.Issuers)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(kmsDir(dir), "issuers.pem"), issuer, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(datadir.KMS(dir), "issuers.pem"), issuer, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	status("kms: ready")
@@ -371,7 +373,7 @@ func TestServeRunsKMS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat("/proc/" + child[1]); os.Geteuid() == 0 && err == nil && owner(info) == 0 {
+	if info, err := os.Stat("/proc/" + child[1]); os.Geteuid() == 0 && err == nil && ownerOf(info) == 0 {
 		t.Error("it runs as root")
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
@@ -384,11 +386,11 @@ func TestServeRunsKMS(t *testing.T) {
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	lock, err := lockData(kmsDir(dir))
+	lock, err := supervisor.Lock(datadir.KMS(dir))
 	if err != nil {
 		t.Fatalf("it still runs: %v", err)
 	}
-	if err := lock.release(); err != nil {
+	if err := lock.Release(); err != nil {
 		t.Error(err)
 	}
 }

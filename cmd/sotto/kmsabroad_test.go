@@ -16,6 +16,8 @@ import (
 	"time"
 
 	client "github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/relay"
@@ -49,7 +51,7 @@ func organise(t *testing.T, domains ...string) []*organisation {
 		}
 		certificates.Write(text)
 		r := relay.New(relay.Config{})
-		r.Beside(domain, door.Dial(kmsSocket(o.cmd.Data)))
+		r.Beside(domain, door.Dial(datadir.KMSSocket(o.cmd.Data)))
 		web := httptest.NewTLSServer(r)
 		t.Cleanup(web.Close)
 		t.Cleanup(r.Close)
@@ -87,7 +89,7 @@ func organise(t *testing.T, domains ...string) []*organisation {
 // as returns the KMS of an organisation as a client of this one.
 func (o *organisation) as(other *organisation) *client.Client {
 	o.t.Helper()
-	roots, err := loadRoots(known.CertificateFile(o.cmd.Data))
+	roots, err := certfile.LoadPool(known.CertificateFile(o.cmd.Data))
 	if err != nil {
 		o.t.Fatal(err)
 	}

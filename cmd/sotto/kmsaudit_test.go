@@ -11,6 +11,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -26,19 +28,19 @@ var (
 // The command finds what was done to the audit, beside a KMS that runs, and says where the chain ends (row AU1).
 func TestAuditVerify(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "kms")
-	if lock, err := lockData(data); err != nil {
+	if lock, err := supervisor.Lock(data); err != nil {
 		t.Fatal(err)
-	} else if err := lock.release(); err != nil {
+	} else if err := lock.Release(); err != nil {
 		t.Fatal(err)
 	}
 	s, err := store.Open(t.Context(), store.Config{Database: filepath.Join(data, "kms.db"), Domains: append(keyring.Domains(), intruder)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(filepath.Dir(kmsSealKey(data)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(datadir.KMSSealKey(data)), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	keeper, err := seal.NewFile(kmsSealKey(data), data)
+	keeper, err := seal.NewFile(datadir.KMSSealKey(data), data)
 	if err != nil {
 		t.Fatal(err)
 	}

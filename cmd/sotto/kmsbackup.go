@@ -1,61 +1,38 @@
 package main
 
 import (
-	"cmp"
-	"path/filepath"
-
-	"github.com/sotto-edge/sotto/internal/store"
-	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
 )
 
-// whichKMS says whose backup it is.
-type whichKMS struct {
-	Data     string `help:"Data folder of the KMS [kms, in that of the appliance]." placeholder:"DIR"`
-	Database string `help:"SQLite file, or address of a PostgreSQL [kms.db, in the data folder]." placeholder:"WHERE"`
-}
-
-// archived is what a KMS backs up: its keys as they are in the database, wrapped, and what clients know it by. What opens them is never in it.
-func (c whichKMS) archived(env environment) (archived, error) {
-	dir := c.Data
-	if dir == "" {
-		_, data, err := location{}.load(env)
-		if err != nil {
-			return archived{}, err
-		}
-		dir = kmsDir(data)
-	}
-	return archived{
-		dir,
-		[]string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
-		store.Config{Database: cmp.Or(c.Database, filepath.Join(dir, "kms.db")), Domains: keyring.Domains()},
-		true,
-	}, nil
+type kmsStorageFlags struct {
+	Data     string `help:"Data directory of the KMS (default: kms in the appliance's data directory)." placeholder:"DIR"`
+	Database string `help:"SQLite file or PostgreSQL connection string (default: <data>/kms.db)." placeholder:"DATABASE"`
 }
 
 type kmsBackup struct {
-	whichKMS
-	toBackup
+	kmsStorageFlags
+	backupFlags
 }
 
-// Run backs a KMS up, also while it serves.
+// Run backs up a KMS.
 func (c kmsBackup) Run(env environment) error {
-	what, err := c.archived(env)
+	dir, err := serviceDir(env, c.Data, "kms")
 	if err != nil {
 		return err
 	}
-	return c.write(env, what)
+	return c.write(env, backups.KMS(dir, c.Database))
 }
 
 type kmsRestore struct {
-	whichKMS
-	fromBackup
+	kmsStorageFlags
+	restoreFlags
 }
 
-// Run restores a KMS.
+// Run restores or verifies a backup of a KMS.
 func (c kmsRestore) Run(env environment) error {
-	what, err := c.archived(env)
+	dir, err := serviceDir(env, c.Data, "kms")
 	if err != nil {
 		return err
 	}
-	return c.read(env, what)
+	return c.restore(env, backups.KMS(dir, c.Database))
 }

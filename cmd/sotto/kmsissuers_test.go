@@ -10,6 +10,8 @@ import (
 
 	account "github.com/sotto-edge/sotto/client/identity"
 	client "github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/kms/known"
 )
@@ -19,7 +21,7 @@ import (
 func TestLeaver(t *testing.T) {
 	people := startIdentity(t)
 	l := newKMSLab(t)
-	l.cmd.Issuers, l.cmd.Identity = "", filepath.Join(identityDoor(identityDir(people.dir)), identitySocket)
+	l.cmd.Issuers, l.cmd.Identity = "", filepath.Join(datadir.IdentitySockets(datadir.Identity(people.dir)), datadir.IdentitySocket)
 	l.start()
 	defer l.end()
 
@@ -36,7 +38,7 @@ func TestLeaver(t *testing.T) {
 		}
 		return d, func(of func(wire.Session) string) *client.Client {
 			l.client("", l.socket) // waits for the certificate
-			roots, err := loadRoots(known.CertificateFile(l.cmd.Data))
+			roots, err := certfile.LoadPool(known.CertificateFile(l.cmd.Data))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,8 +17,9 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/kms"
+	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/ops"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -39,7 +40,7 @@ func (a atKMS) ask(env environment, path string, in, out any) error {
 		if err != nil {
 			return err
 		}
-		socket = kmsOps(kmsDir(dir))
+		socket = datadir.KMSOpsSocket(datadir.KMS(dir))
 	}
 	method, body := http.MethodGet, io.Reader(nil)
 	if in != nil {
@@ -60,7 +61,7 @@ func (a atKMS) ask(env environment, path string, in, out any) error {
 		}
 		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(text)))
 	}
-	way := overUnix(socket)
+	way := unixsock.Transport(socket)
 	defer way.CloseIdleConnections()
 	resp, err := way.RoundTrip(request)
 	if dial := (*net.OpError)(nil); errors.As(err, &dial) {
@@ -310,45 +311,4 @@ func list[T any](at atKMS, env environment, path, head string, line func(T) stri
 		fmt.Fprintln(w, line(one))
 	}
 	return w.Flush()
-}
-
-// serviceTokens verifies the tokens of plaintext services, which each signs by itself, with the key of its account, beside those of users.
-type serviceTokens struct {
-	users kms.Tokens
-	ring  *keyring.Keyring
-}
-
-// serviceToken is the longest that a token of a service may be good for: so long does one that was removed on another node go on.
-const serviceToken = 10 * time.Minute
-
-// Verify implements kms.Tokens.
-func (a serviceTokens) Verify(text string, audience token.Audience, now time.Time) (token.Claims, error) {
-	claims, err := a.users.Verify(text, audience, now)
-	if err == nil && claims.Service != "" { // who signs for users says nothing about services
-		return token.Claims{}, fmt.Errorf("%w: a service signs by itself", token.ErrInvalid)
-	}
-	if !errors.Is(err, token.ErrInvalid) || errors.Is(err, token.ErrAudience) {
-		return claims, err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
-	defer cancel()
-	all, listErr := a.ring.Accounts(ctx)
-	if listErr != nil {
-		return claims, err
-	}
-	for _, s := range all {
-		if s.Agreed == "" {
-			continue // one officer has asked for it, no more
-		}
-		c, serviceErr := token.NewVerifier(s.Key).Verify(text, audience, now)
-		if serviceErr != nil && !errors.Is(serviceErr, token.ErrExpired) && !errors.Is(serviceErr, token.ErrAudience) {
-			continue // another's signature
-		}
-		own, keyErr := token.NewProofKey(ed25519.PublicKey(s.Key))
-		if serviceErr == nil && (keyErr != nil || c.Subject != s.Name || c.Service != string(s.Type) || c.Proof != own.Thumbprint() || c.Expires.After(now.Add(serviceToken))) {
-			return token.Claims{}, fmt.Errorf("%w: not what the account of service %s says", token.ErrInvalid, s.Name)
-		}
-		return c, serviceErr
-	}
-	return claims, err
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	client "github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/known"
@@ -21,7 +23,7 @@ import (
 // ops runs a command against the KMS that runs. part is what it has to say.
 func (l *kmsLab) ops(code int, part string, args ...string) string {
 	l.t.Helper()
-	got, out, errs := shell(l.t, append(append([]string{"kms"}, args...), "-ops-socket", kmsOps(l.cmd.Data))...)
+	got, out, errs := shell(l.t, append(append([]string{"kms"}, args...), "-ops-socket", datadir.KMSOpsSocket(l.cmd.Data))...)
 	if got != code || !strings.Contains(out+errs, part) {
 		l.t.Fatalf("sotto kms %v: code %d, want %d and %q in: %s%s", args, got, code, part, out, errs)
 	}
@@ -41,7 +43,7 @@ func (l *kmsLab) service(name, kind, keyFile string) *client.Client {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	roots, err := loadRoots(known.CertificateFile(l.cmd.Data))
+	roots, err := certfile.LoadPool(known.CertificateFile(l.cmd.Data))
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -198,7 +200,7 @@ func TestKMSRestore(t *testing.T) {
 	if len(shares) != 5 {
 		t.Fatalf("%d shares: %s%s", len(shares), out, errs)
 	}
-	l.cmd.By.Shares, l.in = true, strings.Join(shares[:3], "\n")
+	l.cmd.Unseal.Shares, l.in = true, strings.Join(shares[:3], "\n")
 	l.start()
 	alice := l.client("u_alice", l.socket)
 	l.up(alice)
@@ -244,16 +246,16 @@ func TestKMSRestore(t *testing.T) {
 		t.Errorf("a sealed KMS: %v", err)
 	}
 	l.end()
-	l.cmd.By.Shares, l.cmd.By.Sealed = false, true
+	l.cmd.Unseal.Shares, l.cmd.Unseal.Sealed = false, true
 	l.start()
 	until(t, "up", func() bool {
-		code, _, _ := shell(t, "kms", "state", "-ops-socket", kmsOps(l.cmd.Data))
+		code, _, _ := shell(t, "kms", "state", "-ops-socket", datadir.KMSOpsSocket(l.cmd.Data))
 		return code == 0
 	})
 	bring := func(code int, part, share string) {
 		t.Helper()
 		var out, errs bytes.Buffer
-		got := execute([]string{"kms", "unseal", "-ops-socket", kmsOps(l.cmd.Data)}, environment{in: strings.NewReader(share), out: &out, err: &errs, getenv: func(string) string { return "" }})
+		got := execute([]string{"kms", "unseal", "-ops-socket", datadir.KMSOpsSocket(l.cmd.Data)}, environment{in: strings.NewReader(share), out: &out, err: &errs, getenv: func(string) string { return "" }})
 		if got != code || !strings.Contains(out.String()+errs.String(), part) {
 			t.Errorf("unseal: code %d, want %d and %q in: %s%s", got, code, part, &out, &errs)
 		}
@@ -270,7 +272,7 @@ func TestKMSRestore(t *testing.T) {
 	if err := alice.Ping(t.Context()); !errors.Is(err, wire.Refuse(wire.StatusUnavailable, "")) {
 		t.Errorf("two of three: %v", err)
 	}
-	bring(0, "open", shares[3])
+	bring(0, "unsealed", shares[3])
 	whole()
 	l.end()
 }

@@ -41,8 +41,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		c.Data = data
-		b, err := c.unseal(t.Context(), s, environment{in: strings.NewReader(in), out: io.Discard, err: io.Discard}, slog.New(slog.DiscardHandler))
+		b, err := c.Unseal.config(environment{in: strings.NewReader(in), err: io.Discard}, c.SealKey).OpenBarrier(t.Context(), s, data, slog.New(slog.DiscardHandler))
 		if err == nil {
 			err = b.Seal()
 		}
@@ -56,7 +55,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 		}
 	}
 	written := regexp.MustCompile(`sotto-share-\S+`)
-	byShares := kmsServe{By: sealedBy{Shares: true}}
+	byShares := kmsServe{Unseal: unsealFlags{Shares: true}}
 
 	first := written.FindAllString(command(0, "", "init", "-data", data, "-new-shares", "3/5"), -1)
 	if len(first) != 5 {
@@ -70,7 +69,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 	if err := opens(byShares, typed); !errors.Is(err, seal.ErrFewShares) {
 		t.Errorf("two shares: %v", err)
 	}
-	if err := opens(kmsServe{SealKey: file}, ""); err == nil || !strings.Contains(err.Error(), "was missing") {
+	if err := opens(kmsServe{SealKey: file}, ""); err == nil || !strings.Contains(err.Error(), "is missing") {
 		t.Errorf("a file of no use: %v", err)
 	}
 

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -99,7 +100,7 @@ func TestConfigCommand(t *testing.T) {
 		t.Errorf("exit code %d, document\n%s", code, document)
 	}
 	sound := write(t, "sotto.toml", document)
-	if code, out, _ := shell(t, "config", "check", sound); code != 0 || !strings.Contains(out, "is sound") {
+	if code, out, _ := shell(t, "config", "check", sound); code != 0 || !strings.Contains(out, "is valid") {
 		t.Errorf("the printed document: exit code %d, %s", code, out)
 	}
 	unsound := write(t, "sotto.toml", "[server]\n\nlistn = \":1\"\n")
@@ -135,43 +136,5 @@ func TestDoctorCommand(t *testing.T) {
 	}
 }
 
-func TestOneProcessHoldsTheDataFolder(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "data")
-	lock, err := lockData(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := lockData(dir); err == nil || !strings.Contains(err.Error(), "-data") {
-		t.Errorf("taken twice: %v", err)
-	}
-	in := instance{PID: os.Getpid(), URL: "https://localhost:1"}
-	if err := lock.announce(in); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := lockData(dir); err == nil || !strings.Contains(err.Error(), in.URL) {
-		t.Errorf("taken twice: %v", err)
-	}
-	if got, ok := readInstance(dir); !ok || got != in {
-		t.Errorf("announced %+v, %v", got, ok)
-	}
-	if err := lock.release(); err != nil {
-		t.Fatal(err)
-	}
-	if _, ok := readInstance(dir); ok {
-		t.Error("still announced")
-	}
-	again, err := lockData(dir)
-	if err != nil {
-		t.Fatalf("given up, but held: %v", err)
-	}
-	// What a crash leaves behind: a process id that is gone.
-	if err := again.announce(instance{PID: 1 << 30}); err != nil {
-		t.Fatal(err)
-	}
-	if _, ok := readInstance(dir); ok {
-		t.Error("a process that is gone counts as running")
-	}
-	if err := again.release(); err != nil {
-		t.Fatal(err)
-	}
-}
+// ownerOf returns the user ID of a file's owner.
+func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }

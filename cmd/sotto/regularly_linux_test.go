@@ -11,6 +11,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 )
@@ -26,7 +27,7 @@ func TestRegularBackups(t *testing.T) {
 	private := write(t, "key", key.String()+"\n")
 	var known struct{ Trial string }
 	until(t, "a note of the core's first backup", func() bool {
-		notes, err := filepath.Glob(filepath.Join(backupNotes(r.dir), "*-full.json"))
+		notes, err := filepath.Glob(filepath.Join(datadir.BackupState(r.dir), "*-full.json"))
 		if err != nil || len(notes) == 0 {
 			return false
 		}
@@ -43,7 +44,7 @@ func TestRegularBackups(t *testing.T) {
 			files, err = filepath.Glob(filepath.Join(to, of, of+"-*-full.age"))
 			return err == nil && len(files) > 0
 		})
-		if out, err := separately(append(restore, "-verify", "-from", files[0], "-key-file", private)...); err != nil || !strings.Contains(out, "is good") {
+		if out, err := separately(append(restore, "-verify", "-from", files[0], "-key-file", private)...); err != nil || !strings.Contains(out, "is valid") {
 			t.Errorf("%s: %v: %s", of, err, out)
 		}
 		file, err := os.Open(files[0])
@@ -65,9 +66,9 @@ func TestRegularBackups(t *testing.T) {
 	}
 
 	// All three say so, also to who looks at the machine.
-	for _, data := range []string{r.dir, kmsDir(r.dir), identityDir(r.dir)} {
+	for _, data := range []string{r.dir, datadir.KMS(r.dir), datadir.Identity(r.dir)} {
 		until(t, "a backup proved", func() bool {
-			s, err := regular.Read(backupNotes(data), to)
+			s, err := regular.Read(datadir.BackupState(data), to)
 			return err == nil && !s.Proved.IsZero()
 		})
 	}

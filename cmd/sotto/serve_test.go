@@ -22,6 +22,8 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -81,7 +83,7 @@ func until(t *testing.T, what string, f func() bool) {
 
 // running is an appliance in this process, on ports of the system's choice.
 type running struct {
-	instance
+	supervisor.Instance
 	dir    string
 	file   string
 	out    *lines
@@ -120,11 +122,11 @@ func start(t *testing.T, dir, document string) *running {
 		}
 	})
 	r.log.await(t, "msg=serving")
-	in, ok := readInstance(dir)
+	in, ok := supervisor.ReadInstance(dir)
 	if !ok {
 		t.Fatal("not announced")
 	}
-	r.instance = in
+	r.Instance = in
 	r.trust(t)
 	return r
 }
@@ -133,7 +135,7 @@ func start(t *testing.T, dir, document string) *running {
 func (r *running) trust(t *testing.T) {
 	t.Helper()
 	roots := x509.NewCertPool()
-	for _, dir := range []string{tlsDir(r.dir), adminDir(r.dir)} {
+	for _, dir := range []string{datadir.TLS(r.dir), datadir.Admin(r.dir)} {
 		text, err := os.ReadFile(tlscert.CertFile(dir))
 		if err != nil {
 			t.Fatal(err)
@@ -249,14 +251,14 @@ func TestServe(t *testing.T) {
 			t.Errorf("%s: %d %s", path, status, body)
 		}
 	}
-	owner, err := os.ReadFile(ownerTokenFile(r.dir))
-	if err != nil || !strings.Contains(r.out.String(), strings.TrimSpace(string(owner))) || !strings.Contains(r.out.String(), adminTokenFile(r.dir)) {
+	owner, err := os.ReadFile(datadir.OwnerToken(r.dir))
+	if err != nil || !strings.Contains(r.out.String(), strings.TrimSpace(string(owner))) || !strings.Contains(r.out.String(), datadir.AdminToken(r.dir)) {
 		t.Errorf("greeting, %v:\n%s", err, r.out)
 	}
 	if strings.Contains(r.log.String(), strings.TrimSpace(string(owner))) {
 		t.Error("the owner token is logged")
 	}
-	for _, secret := range []string{ownerTokenFile(r.dir), adminTokenFile(r.dir), seedFile(r.dir)} {
+	for _, secret := range []string{datadir.OwnerToken(r.dir), datadir.AdminToken(r.dir), datadir.Seed(r.dir)} {
 		if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v %v", secret, info, err)
 		}
@@ -515,11 +517,11 @@ func TestServeSaysWhatIsInTheWay(t *testing.T) {
 		} else if !errors.Is(err, syscall.EADDRINUSE) || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), "sotto doctor") {
 			t.Errorf("%s: %v", key, err)
 		}
-		lock, err := lockData(dir)
+		lock, err := supervisor.Lock(dir)
 		if err != nil {
 			t.Fatalf("the folder is still held: %v", err)
 		}
-		if err := lock.release(); err != nil {
+		if err := lock.Release(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -20,7 +20,9 @@ import (
 	"testing"
 
 	account "github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -47,11 +49,11 @@ func apart(t *testing.T, dir, document string) (*running, *run.Child) {
 		}
 	})
 	r.log.await(t, "msg=serving")
-	in, ok := readInstance(dir)
+	in, ok := supervisor.ReadInstance(dir)
 	if !ok {
 		t.Fatal("not announced")
 	}
-	r.instance = in
+	r.Instance = in
 	r.trust(t)
 	return r, child
 }
@@ -99,7 +101,7 @@ func TestCoreKnowsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = admin.leave() }()
-	page, err := os.ReadFile(tlscert.CertFile(tlsDir(r.dir)))
+	page, err := os.ReadFile(tlscert.CertFile(datadir.TLS(r.dir)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +121,7 @@ func TestCoreKnowsNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		owner, err := os.ReadFile(ownerTokenFile(r.dir))
+		owner, err := os.ReadFile(datadir.OwnerToken(r.dir))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -224,7 +226,7 @@ func (c confidence) areLookedAfter(t *testing.T, r *running, admin *person) {
 	ask(bearer{r.adminToken(t), r.client.Transport}, "GET", "", "401") // the appliance's own administrator
 
 	until(t, "in the audit", func() bool {
-		s, err := store.Inspect(t.Context(), store.Config{Database: filepath.Join(kmsDir(r.dir), "kms.db"), Domains: keyring.Domains()})
+		s, err := store.Inspect(t.Context(), store.Config{Database: filepath.Join(datadir.KMS(r.dir), "kms.db"), Domains: keyring.Domains()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -263,7 +265,7 @@ func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
 func (c confidence) isNowhere(t *testing.T, r *running, appliance, clients int) {
 	secrets := maps.Clone(c.Secrets)
 	// What opens all keys, and what makes all tokens, are on the disk of this machine, and no business of the appliance's.
-	for what, file := range map[string]string{"seal key": kmsSealKey(kmsDir(r.dir)), "seed of tokens": filepath.Join(identityDir(r.dir), "seed")} {
+	for what, file := range map[string]string{"seal key": datadir.KMSSealKey(datadir.KMS(r.dir)), "seed of tokens": filepath.Join(datadir.Identity(r.dir), "seed")} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -272,13 +274,13 @@ func (c confidence) isNowhere(t *testing.T, r *running, appliance, clients int) 
 	}
 	secrets["meeting"] = []byte(c.Meeting) // no secret: it shows that the search finds what is there
 	all := newNeedles(secrets)
-	customers := []string{kmsDir(r.dir), filepath.Dir(kmsSealKey(kmsDir(r.dir))), identityDir(r.dir), identityDoor(identityDir(r.dir))}
+	customers := []string{datadir.KMS(r.dir), filepath.Dir(datadir.KMSSealKey(datadir.KMS(r.dir))), datadir.Identity(r.dir), datadir.IdentitySockets(datadir.Identity(r.dir))}
 	inLog := map[string]bool{}
 	all.look([]byte(r.log.String()), inLog)
-	accounts := all.inFiles(t, identityDir(r.dir))
+	accounts := all.inFiles(t, datadir.Identity(r.dir))
 	delete(accounts, "seed of tokens") // its own file
 	for where, found := range map[string]map[string]bool{
-		"files": all.inFiles(t, r.dir, customers...), "log": inLog, "folder of the key service": all.inFiles(t, kmsDir(r.dir)), "folder of the identity service": accounts,
+		"files": all.inFiles(t, r.dir, customers...), "log": inLog, "folder of the key service": all.inFiles(t, datadir.KMS(r.dir)), "folder of the identity service": accounts,
 	} {
 		delete(found, "meeting")
 		for what := range found {

@@ -206,31 +206,3 @@ func TestRelay(t *testing.T) {
 		t.Error(out)
 	}
 }
-
-// TestAnyPortIsFreeForTCPToo: the system's choice for UDP may belong to somebody else over TCP; then another one serves both. Here it
-// does twice, and once more if a test beside this one has it.
-func TestAnyPortIsFreeForTCPToo(t *testing.T) {
-	var r relayServers
-	tries := 0
-	d, err := openDoors("127.0.0.1:0", nil, func(at netip.AddrPort, d *doors) (uint16, error) {
-		if tries++; tries < 3 {
-			other, err := net.Listen("tcp", at.String())
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { _ = other.Close() })
-			at = netip.MustParseAddrPort(other.Addr().String())
-		}
-		return r.openPlain(at, d)
-	})
-	if err != nil || tries < 3 || len(d.sockets) != 1 || len(d.listeners) != 1 {
-		t.Fatalf("%v after %d tries: %+v", err, tries, d)
-	}
-	defer d.close()
-	if udp, tcp := d.sockets[0].LocalAddr().String(), d.listeners[0].Addr().String(); udp != tcp {
-		t.Errorf("UDP on %s, TCP on %s", udp, tcp)
-	}
-	if _, err := openDoors(d.sockets[0].LocalAddr().String(), nil, r.openPlain); err == nil {
-		t.Error("a port that was asked for and is taken: no error")
-	}
-}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -48,7 +49,7 @@ func TestWebhooks(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	text, err := os.ReadFile(webhookSecretFile(r.dir))
+	text, err := os.ReadFile(datadir.WebhookSecret(r.dir))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,212 @@
+package appliance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/turn"
+)
+
+// activityLog records meeting events, admin API requests, and requests refused by HTTP and TURN.
+type activityLog struct {
+	*activity.Log
+	version string
+}
+
+// Minimum intervals between entries for repeated events: refusals, and read-only admin requests,
+// which dashboards send all day.
+const (
+	refusalInterval = time.Minute
+	readInterval    = time.Hour
+)
+
+func newActivityLog(cfg config.Activity, db *store.Store, version string, log *slog.Logger, metrics *obs.Metrics) activityLog {
+	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), version}
+	if f, ok := log.Handler().(*activity.Failures); ok {
+		f.KeepIn(d.Log)
+	}
+	obs.Expose(metrics, "sotto_activity", "Activity log", func() (activity.Stats, error) { return d.Stats(), nil })
+	d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: version})
+	return d
+}
+
+// close records the shutdown and flushes pending entries.
+func (d activityLog) close() error {
+	d.Add(activity.Entry{Kind: activity.Admin, Event: "server.stopped", Object: d.version})
+	return d.Log.Close()
+}
+
+// eventListeners passes each meeting event to all its elements.
+type eventListeners []signaling.Witness
+
+// Witness implements signaling.Witness.
+func (all eventListeners) Witness(e signaling.LifeEvent) {
+	for _, w := range all {
+		w.Witness(e)
+	}
+}
+
+// Witness implements signaling.Witness.
+func (d activityLog) Witness(e signaling.LifeEvent) {
+	out := activity.Entry{Kind: activity.Meeting, Event: eventNames[e.Type], Room: e.Room, Reason: e.Why, Actor: actorID(e.Who)}
+	switch e.Type {
+	case signaling.MeetingOpened:
+		out.Event = "meeting.opened"
+		if e.From != "" { // the owner token does not identify a person
+			out.Source = sourceOf(e.From)
+		}
+	case signaling.ParticipantJoined, signaling.ParticipantLeft:
+		out.Object = e.Who.ID
+	case signaling.RecordingStarted:
+		out.Actor = e.By.ID
+	case signaling.Moderated:
+		out.Event, out.Actor, out.Object = "participant.moderated", actorID(e.By), e.Who.ID
+	case signaling.EntryRefused:
+		d.recordRefusal("join", e.Why, e.From)
+		return
+	}
+	d.Add(out)
+}
+
+// actorID returns the account ID, or the participant ID of a guest.
+func actorID(p signaling.Person) string { return cmp.Or(p.Account, p.ID) }
+
+// recordRefusal records an unauthorized attempt.
+func (d activityLog) recordRefusal(event, why, remote string) {
+	d.Often(activity.Entry{Kind: activity.Security, Event: event, Outcome: activity.Refused, Reason: why, Source: sourceOf(remote)}, refusalInterval)
+}
+
+// sourceOf returns the address or network of a client, without the ephemeral port.
+func sourceOf(remote string) string {
+	if p := network.Of(remote); p.IsSingleIP() {
+		return p.Addr().String()
+	} else if p.IsValid() {
+		return p.String()
+	}
+	return "localhost"
+}
+
+func (d activityLog) recordAdminRequest(r admin.Request) {
+	if r.Operation == "" {
+		d.recordRefusal("administer", "without the admin token", r.Remote)
+		return
+	}
+	e := activity.Entry{Kind: activity.Admin, Event: r.Operation, Source: sourceOf(r.Remote), Room: r.Room, Object: r.Object}
+	if r.Status >= 400 {
+		e.Outcome, e.Reason = activity.Refused, http.StatusText(r.Status)
+	}
+	if r.Status >= 500 {
+		e.Outcome = activity.Failed
+	}
+	if r.Reads {
+		d.Often(e, readInterval)
+	} else {
+		d.Add(e)
+	}
+}
+
+// Activity implements admin.Activity.
+func (d activityLog) Activity(ctx context.Context, q admin.ActivityQuery) ([]admin.Deed, error) {
+	rows, err := d.Rows(ctx, activity.Query{
+		Kind: activity.Kind(q.Kind), Actor: q.Actor, Room: q.Room, Since: q.Since, Until: q.Until, Before: q.Before, Limit: q.Limit,
+	})
+	out := make([]admin.Deed, len(rows))
+	for i, r := range rows {
+		out[i] = admin.Deed{
+			ID: r.ID(), At: r.At, Kind: string(r.Kind), Event: r.Event, Outcome: string(r.Outcome), Reason: r.Reason,
+			Actor: r.Actor, Source: r.Source, Room: r.Room, Object: r.Object, Times: r.Times,
+		}
+	}
+	return out, err
+}
+
+// recordRefusals records the 401 and 403 responses of a handler, and its panics, which the HTTP
+// server would log only at debug level. Signaling records refusals within a WebSocket itself.
+func (d activityLog) recordRefusals(next http.Handler, log *slog.Logger) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		path := r.Pattern // the URL path contains room IDs and untrusted text
+		defer func() {
+			if p := recover(); p != nil {
+				if err, _ := p.(error); !errors.Is(err, http.ErrAbortHandler) {
+					log.Error("request failed", "path", path, "err", fmt.Sprint("panic: ", p))
+				}
+				panic(p) // the server must abort the connection
+			}
+		}()
+		if r.Header.Get("Upgrade") != "" {
+			next.ServeHTTP(w, r)
+			return
+		}
+		recorder := &statusWriter{ResponseWriter: w}
+		next.ServeHTTP(recorder, r)
+		if recorder.status == http.StatusUnauthorized || recorder.status == http.StatusForbidden {
+			d.recordRefusal("call", path+": "+http.StatusText(recorder.status), r.RemoteAddr)
+		}
+	})
+}
+
+// statusWriter remembers the response status.
+type statusWriter struct {
+	http.ResponseWriter
+	status int
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (w *statusWriter) WriteHeader(status int) {
+	w.status = status
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap supports http.ResponseController.
+func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// recordTURNRefusals returns a task that records the growth of the TURN server's refusal counters
+// once a minute. The packet path cannot afford an entry for each refusal.
+func (d activityLog) recordTURNRefusals(stats func() turn.Stats) func(context.Context) error {
+	return func(ctx context.Context) error {
+		tick := time.NewTicker(refusalInterval)
+		defer tick.Stop()
+		for last := stats(); ; {
+			select {
+			case <-tick.C:
+				now := stats()
+				d.recordTURNDelta(last, now)
+				last = now
+			case <-ctx.Done():
+				d.recordTURNDelta(last, stats())
+				return nil
+			}
+		}
+	}
+}
+
+func (d activityLog) recordTURNDelta(last, now turn.Stats) {
+	for _, c := range []struct {
+		cause         string
+		before, after uint64
+	}{
+		{"credentials have expired", last.Auth.Expired, now.Auth.Expired},
+		{"no such user", last.Auth.UnknownUser, now.Auth.UnknownUser},
+		{"wrong password", last.Auth.WrongPassword, now.Auth.WrongPassword},
+		{"credentials of another user", last.Auth.OtherUser, now.Auth.OtherUser},
+		{"quota", last.Requests.QuotaRefused, now.Requests.QuotaRefused},
+		{"peer is not allowed", last.Requests.PeerForbidden, now.Requests.PeerForbidden},
+		{"network is denied", last.Dropped.Denied, now.Dropped.Denied},
+	} {
+		if c.after > c.before {
+			d.AddTimes(activity.Entry{Kind: activity.Security, Event: "relay", Outcome: activity.Refused, Reason: c.cause}, int64(c.after-c.before))
+		}
+	}
+}

@@ -1,0 +1,291 @@
+// Package appliance composes `sotto serve`: it opens the listeners, connects the domains to each
+// other through small adapters, and supervises the KMS and identity processes. Start with [Run].
+package appliance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/tcpmux"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+const (
+	drainTimeout    = 2 * time.Second  // for active requests at shutdown
+	shutdownTimeout = 15 * time.Second // after which the process exits without waiting
+)
+
+// doctorHint is appended to errors that `sotto doctor` can explain.
+const doctorHint = "run `sotto doctor` for details"
+
+// Options configures Run.
+type Options struct {
+	Config  config.Config
+	DataDir string
+	Version string
+	// Reload reads the configuration again after SIGHUP.
+	Reload func() (config.Config, error)
+	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
+	CPUProfile string
+	// Stdout receives the start-up banner, Stderr the log.
+	Stdout, Stderr io.Writer
+}
+
+// Run serves until the context ends or a component fails.
+func Run(ctx context.Context, opts Options) (err error) {
+	log, logs := obs.NewLogger(opts.Stderr)
+	if err := logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
+		return err
+	}
+	log = slog.New(activity.NewFailures(log.Handler()))
+	lock, err := supervisor.Lock(opts.DataDir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+
+	a := &appliance{opts: opts, cfg: opts.Config, dir: opts.DataDir, log: log, logs: logs}
+	if err := a.start(ctx); err != nil {
+		return errors.Join(err, a.stop())
+	}
+	if err := lock.Announce(a.instance()); err != nil {
+		return errors.Join(err, a.stop())
+	}
+	a.printBanner()
+	<-a.group.Context().Done()
+	return a.stop()
+}
+
+// appliance holds the components of a running process.
+type appliance struct {
+	opts Options
+	cfg  config.Config
+	dir  string
+	log  *slog.Logger
+	logs *obs.LogControl
+
+	group    *run.Group
+	cert     *tlscert.Source // of the HTTPS port
+	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
+	meetings *meetings
+	public   *httpserver.Server
+	admin    *httpserver.Server
+	children []*run.Child
+	stopping atomic.Bool
+}
+
+// start opens the components in dependency order. If it fails, stop closes those already open.
+func (a *appliance) start(ctx context.Context) error {
+	a.group = run.NewGroup(ctx)
+	var err error
+	if a.cert, err = tlscert.New(tlscert.Config{
+		Files: certFiles(a.cfg.TLS), Dir: datadir.TLS(a.dir), Names: a.publicNames(),
+	}, a.log.With("for", "meetings")); err != nil {
+		return err
+	}
+	// The admin API always has its own self-signed certificate, so that local tools can trust that
+	// file regardless of the certificate of the HTTPS port.
+	adminCert, err := tlscert.New(tlscert.Config{Dir: datadir.Admin(a.dir)}, a.log.With("for", "admin"))
+	if err != nil {
+		return err
+	}
+	adminToken, _, err := token.LoadBearer(datadir.AdminToken(a.dir))
+	if err != nil {
+		return err
+	}
+	metrics := obs.NewMetrics(a.opts.Version)
+	if a.port, err = listenHTTPS(a.cfg, a.cert); err != nil {
+		return err
+	}
+	obs.Expose(metrics, "sotto_port", "Connections to the HTTPS port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
+	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.log, metrics); err != nil {
+		return err
+	}
+	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, a.log)
+	if a.admin, err = httpserver.Listen(a.cfg.Server.AdminListen, adminCert, a.adminHandler(adminToken, metrics), a.log); err != nil {
+		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
+	}
+	a.meetings.url = a.url() // only known now, because the port may be 0
+	if err := a.startServicesAndBackups(metrics); err != nil {
+		return err
+	}
+
+	if a.meetings.identity != nil {
+		a.meetings.identity.child = findChild(a.children, "identity")
+		a.group.Go("identity", a.meetings.identity.follower.Run)
+	}
+	if child := findChild(a.children, "kms"); child != nil && runsIdentity(a.cfg.Identity) {
+		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
+	}
+	a.group.Go("https certificate", a.cert.Watch)
+	a.group.Go("admin certificate", adminCert.Watch)
+	a.group.Go("reload", run.OnHangup(a.reload))
+	if a.opts.CPUProfile != "" {
+		a.group.Go("profile", obs.CPUProfile(a.opts.CPUProfile, a.log))
+	}
+	a.group.Go("https", a.public.Serve)
+	a.group.Go("admin", a.admin.Serve)
+	return nil
+}
+
+// listenHTTPS opens the TCP port that carries HTTPS, TURN and ICE-TCP.
+func listenHTTPS(cfg config.Config, cert *tlscert.Source) (*tcpmux.Mux, error) {
+	l, err := net.Listen("tcp", cfg.Server.Listen)
+	if err != nil {
+		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
+	}
+	return tcpmux.New(l, tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
+}
+
+func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) http.Handler {
+	var identityAPI http.Handler
+	if a.meetings.identity != nil {
+		identityAPI = a.meetings.identity.admin
+	}
+	return admin.New(admin.Config{
+		Authorized:  adminToken.Matches,
+		Ready:       a.ready,
+		Services:    func() []string { return describeChildren(a.children) },
+		Metrics:     metrics.Handler(),
+		Conferences: a.meetings,
+		Recordings:  a.meetings,
+		Tokens:      a.meetings,
+		Relay:       a.meetings.relay,
+		Activity:    a.meetings.activity,
+		Witness:     a.meetings.activity.recordAdminRequest,
+		Identity:    identityAPI,
+		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
+	}, a.log)
+}
+
+func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
+	schedule, services := backups.ScheduleOf(a.cfg.Backup), childServices(a.cfg, a.dir)
+	if err := schedule.ConfigureServices(services, a.dir, a.log); err != nil {
+		return err
+	}
+	if a.children, err = startServices(a.group, services, a.dir, a.opts.Stdout, a.log, metrics); err != nil {
+		return err
+	}
+	for _, s := range services {
+		schedule.Expose(metrics, s.Name, datadir.OfService(a.dir, s.Name))
+	}
+	schedule.Expose(metrics, "core", a.dir)
+	return schedule.Start(a.group, backups.Core(a.cfg, a.dir), a.opts.Version, a.log)
+}
+
+func (a *appliance) ready() error {
+	if a.stopping.Load() {
+		return errors.New("stopping")
+	}
+	return nil
+}
+
+// stop shuts down in reverse order: it notifies clients, closes the HTTPS port, then the media, and
+// last the admin API.
+func (a *appliance) stop() error {
+	a.stopping.Store(true)
+	a.log.Info("stopping")
+	// Exit with an error if shutdown hangs. A second signal also ends the process.
+	limit := time.AfterFunc(shutdownTimeout, func() {
+		a.log.Error("shutdown timed out", "running", a.group.Running())
+		os.Exit(1)
+	})
+	defer limit.Stop()
+
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+	defer cancel()
+	var errs []error
+	if a.meetings != nil {
+		a.meetings.notifyShutdown()
+	}
+	if a.public != nil {
+		errs = append(errs, a.public.Close(ctx))
+	}
+	if a.port != nil {
+		errs = append(errs, a.port.Close())
+	}
+	if a.meetings != nil {
+		errs = append(errs, a.meetings.close())
+	}
+	if a.admin != nil {
+		errs = append(errs, a.admin.Close(ctx))
+	}
+	errs = append(errs, a.group.Stop())
+	return errors.Join(errs...)
+}
+
+// reload applies the reloadable part of the configuration. An invalid file changes nothing.
+func (a *appliance) reload() {
+	cfg, err := a.opts.Reload()
+	if err != nil {
+		a.log.Error("configuration not reloaded", "err", err)
+		return
+	}
+	if err := a.cert.Reload(certFiles(cfg.TLS)); err != nil {
+		a.log.Error("configuration not reloaded", "err", err)
+		return
+	}
+	if err := a.logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
+		a.log.Error("configuration not reloaded", "err", err)
+		return
+	}
+	a.log.Info("configuration reloaded")
+	a.meetings.activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
+	if keys := config.NeedsRestart(a.cfg.Static, cfg.Static); len(keys) > 0 {
+		a.log.Warn("some changes need a restart", "keys", keys)
+	}
+}
+
+func certFiles(t config.TLS) tlscert.Files { return tlscert.Files{Cert: t.CertFile, Key: t.KeyFile} }
+
+// publicNames returns the configured host names and addresses that participants connect to.
+func (a *appliance) publicNames() []string {
+	names := append([]string(nil), a.cfg.Media.PublicAddresses...)
+	if u, err := url.Parse(a.cfg.Server.URL); err == nil && u.Hostname() != "" {
+		names = append(names, u.Hostname())
+	}
+	return names
+}
+
+// url returns the base URL of meeting links that are not requested through a browser.
+func (a *appliance) url() string {
+	if a.cfg.Server.URL != "" {
+		return a.cfg.Server.URL
+	}
+	return "https://" + localHostPort(a.public.Addr())
+}
+
+// localHostPort returns the address at which a local client reaches a listener.
+func localHostPort(listener net.Addr) string {
+	ap, err := netip.ParseAddrPort(listener.String())
+	if err != nil || !ap.Addr().IsUnspecified() && !ap.Addr().IsLoopback() {
+		return listener.String()
+	}
+	return fmt.Sprintf("localhost:%d", ap.Port())
+}
+
+func (a *appliance) instance() supervisor.Instance {
+	return supervisor.Instance{
+		PID: os.Getpid(), URL: a.url(), Admin: "https://" + a.admin.Addr().String(), Media: a.meetings.node.LocalAddr().String(),
+	}
+}

@@ -1,0 +1,46 @@
+package appliance
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+)
+
+// printBanner prints the addresses and the token that a new user needs.
+func (a *appliance) printBanner() {
+	in := a.instance()
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n  Sotto %s\n\n", a.opts.Version)
+	fmt.Fprintf(&b, "  Meetings     %s\n", in.URL)
+	for _, u := range a.remoteURLs() {
+		fmt.Fprintf(&b, "               %s\n", u)
+	}
+	fmt.Fprintf(&b, "  Owner token  %s\n", a.meetings.ownerToken)
+	fmt.Fprintf(&b, "               required to create a meeting from another machine\n")
+	fmt.Fprintf(&b, "  Admin        %s, token in %s\n", in.Admin, datadir.AdminToken(a.dir))
+	fmt.Fprintf(&b, "  Media        UDP port %d\n", a.meetings.node.LocalAddr().Port())
+	fmt.Fprintf(&b, "  Data         %s\n", a.dir)
+	if a.cfg.TLS.CertFile == "" {
+		fmt.Fprintf(&b, "\n  The certificate is self-signed, so browsers show a warning on the first visit.\n")
+	}
+	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
+	fmt.Fprint(a.opts.Stdout, b.String())
+	a.log.Info("serving", "version", a.opts.Version, "url", in.URL, "admin", in.Admin, "media", in.Media)
+}
+
+// remoteURLs returns up to three URLs for other machines, unless the configuration fixes the address.
+func (a *appliance) remoteURLs() []string {
+	listener, err := netip.ParseAddrPort(a.public.Addr().String())
+	if err != nil || a.cfg.Server.URL != "" || !listener.Addr().IsUnspecified() {
+		return nil
+	}
+	var out []string
+	for _, c := range a.meetings.node.Candidates() {
+		if addr := c.Addr.Addr(); !addr.IsLoopback() && !c.TCP && len(out) < 3 {
+			out = append(out, "https://"+netip.AddrPortFrom(addr, listener.Port()).String())
+		}
+	}
+	return out
+}

@@ -1,0 +1,103 @@
+package appliance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net/netip"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/doctor"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/sfu"
+)
+
+// probeTimeout limits the readiness check of one service.
+const probeTimeout = 2 * time.Second
+
+// Examine runs the checks of `sotto doctor`.
+func Examine(cfg config.Config, dir string) []doctor.Line {
+	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: examineEngine(cfg), Steering: examineSteering(cfg.Media)}
+	if running, ok := supervisor.ReadInstance(dir); ok {
+		examined.RunningPID = running.PID
+		examined.Services = examineServices(cfg, dir)
+	}
+	examined.Backups = examineBackups(cfg, dir)
+	return doctor.Examine(examined)
+}
+
+// examineEngine opens the TURN engine that serve would choose, and closes it again.
+func examineEngine(cfg config.Config) *doctor.Engine {
+	if !cfg.TURN.Enabled {
+		return nil
+	}
+	out := &doctor.Engine{Wanted: cfg.TURN.Engine}
+	local, err := relayAddresses(cfg.TURN)
+	if err == nil {
+		var e engine
+		if e, err = openEngine(cfg.TURN, local); err == nil {
+			out.Name, out.Interfaces = e.offloader.Engine(), e.Interfaces
+			err = cmp.Or(e.Degraded, e.offloader.Close())
+		}
+	}
+	if err != nil {
+		out.Why = oneLine(err)
+	}
+	return out
+}
+
+// examineSteering sets up the steering that serve would choose, and closes it again.
+func examineSteering(cfg config.Media) (out doctor.Steering) {
+	group, err := udp.ListenGroup(udp.Config{Listen: netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 0)}, sfu.Config{Shards: cfg.Shards}.Threads())
+	if err != nil {
+		return out // the check of the media port reports this
+	}
+	if len(group) > 1 {
+		s := steering{sessions: 1}
+		s.open(group)
+		out.Name = s.name
+		if s.fallback != nil {
+			out.Why = oneLine(s.fallback)
+		}
+		_ = s.close()
+	}
+	for _, sock := range group {
+		_ = sock.Close()
+	}
+	return out
+}
+
+// examineServices checks the readiness of the services of a running appliance.
+func examineServices(cfg config.Config, dir string) []doctor.Service {
+	var out []doctor.Service
+	for _, s := range childServices(cfg, dir) {
+		ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+		probe := supervisor.NewProbe(s)
+		out = append(out, doctor.Service{Name: s.Name, Why: probe.Check(ctx)})
+		probe.Close()
+		cancel()
+	}
+	return out
+}
+
+// examineBackups returns the backup status of each process, except those that this user cannot read.
+func examineBackups(cfg config.Config, dir string) (out []doctor.Backup) {
+	for _, process := range append([]supervisor.Service{{Name: "core"}}, childServices(cfg, dir)...) {
+		for _, to := range cfg.Backup.To {
+			s, err := regular.Read(datadir.BackupState(datadir.OfService(dir, process.Name)), to)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			out = append(out, doctor.Backup{
+				Of: process.Name, To: to, Every: backups.ScheduleOf(cfg.Backup).Every, Made: s.Made, Why: s.Why, Proved: s.Proved, Doubt: s.Doubt,
+			})
+		}
+	}
+	return out
+}

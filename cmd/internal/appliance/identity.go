@@ -1,0 +1,141 @@
+package appliance
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"time"
+
+	client "github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/kms/door"
+	"github.com/sotto-edge/sotto/kms/link"
+	"github.com/sotto-edge/sotto/kms/relay"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/auth"
+)
+
+// identityLink connects the appliance to an identity service: it relays clients to the service,
+// follows its signing keys, revocations and policies, and authenticates its users. It holds no
+// password, no KMS token and no signing key.
+type identityLink struct {
+	domain   string
+	roots    func() ([][]byte, error) // trust roots of the service
+	relay    *relay.Relay
+	follower *issuer.Follower
+	accounts *auth.Accounts
+	admin    http.Handler // nil: the service is remote and not administered through the appliance
+	sealed   *client.Sealed
+	child    *run.Child // nil: the service is not a child of the appliance
+}
+
+// newIdentityLink returns the link to the configured identity service, or nil if there is none.
+func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Logger) (*identityLink, error) {
+	idCfg := cfg.Identity
+	if idCfg.Domain == "" {
+		return nil, nil
+	}
+	authorized, err := relayAuthorizer("identity.relay_token_file", idCfg.RelayTokenFile, idCfg.Domain)
+	if err != nil {
+		return nil, err
+	}
+	socketDir := identitySocketDir(idCfg, dir)
+	l := &identityLink{
+		domain: idCfg.Domain, roots: func() ([][]byte, error) { return certfile.LoadSelfSigned(datadir.Identity(dir)) },
+		relay: relay.New(relay.Config{Service: "identity", Authorized: authorized, Log: log}),
+	}
+	if idCfg.RootsFile != "" {
+		l.roots = func() ([][]byte, error) { return certfile.Load(idCfg.RootsFile) }
+	}
+	follow := issuer.Config{URL: "http://identity", Keep: filepath.Join(dir, "identity-issuer"), Log: log}
+	if idCfg.RelayTokenFile == "" {
+		l.relay.Beside(idCfg.Domain, door.Dial(filepath.Join(socketDir, datadir.IdentityRelaySocket)))
+		transport := unixsock.Transport(filepath.Join(socketDir, datadir.IdentitySocket))
+		follow.Client, l.admin = &http.Client{Transport: transport}, proxyTo("identity", transport)
+	} else {
+		roots, err := certfile.LoadPool(idCfg.RootsFile)
+		if err != nil {
+			return nil, fmt.Errorf("identity.roots_file: %w", err)
+		}
+		l.sealed = &client.Sealed{Domain: idCfg.Domain, Roots: roots, Dial: func(ctx context.Context) (link.Conn, error) { return l.relay.Reach(ctx, idCfg.Domain) }}
+		follow.Client = &http.Client{Transport: l.sealed}
+	}
+	l.follower = issuer.Follow(follow)
+	l.accounts = auth.New(tokens, idCfg.Domain, cfg.Server.URL, l.follower, log)
+	return l, nil
+}
+
+// identitySocketDir returns the directory of the identity service's sockets.
+func identitySocketDir(cfg config.Identity, data string) string {
+	return cmp.Or(cfg.Folder, datadir.IdentitySockets(datadir.Identity(data)))
+}
+
+// firstStartTimeout is how long a client waits for a child service to create its certificate.
+const firstStartTimeout = 5 * time.Second
+
+// awaitRoots returns the trust roots of the identity service, waiting for its first start if needed.
+func (l *identityLink) awaitRoots(ctx context.Context) ([][]byte, error) {
+	if l.child == nil {
+		return l.roots()
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstStartTimeout)
+	defer cancel()
+	for {
+		changed := l.child.Changed()
+		roots, err := l.roots()
+		if !errors.Is(err, fs.ErrNotExist) || ctx.Err() != nil {
+			return roots, err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// serveTrustRoots answers a client's first request: the service's domain and trust roots.
+func (l *identityLink) serveTrustRoots(w http.ResponseWriter, r *http.Request) {
+	roots, err := l.awaitRoots(r.Context())
+	if err != nil {
+		status, detail := http.StatusInternalServerError, "the certificate of the identity service cannot be read"
+		if errors.Is(err, fs.ErrNotExist) {
+			status, detail = http.StatusServiceUnavailable, "the identity service has not started yet"
+		}
+		problem.New(status, detail, "try again in a moment").Write(w)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	_ = json.NewEncoder(w).Encode(struct { // the client may have disconnected
+		Domain string   `json:"domain"`
+		Roots  [][]byte `json:"roots"`
+	}{l.domain, roots})
+}
+
+// mount registers the routes for clients.
+func (l *identityLink) mount(mux *http.ServeMux) {
+	mux.HandleFunc("GET /api/v1/identity", l.serveTrustRoots)
+	mux.Handle(l.relay.Pattern(), l.relay)
+}
+
+// close closes the connections. The follower must have stopped.
+func (l *identityLink) close() error {
+	var err error
+	if l.sealed != nil {
+		err = l.sealed.Close()
+	}
+	l.relay.Close()
+	return err
+}

@@ -1,0 +1,309 @@
+package appliance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/tcpmux"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/kms/relay"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/icetcp"
+	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/sfu/transport"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/whip"
+	"github.com/sotto-edge/sotto/signaling/ws"
+	"github.com/sotto-edge/sotto/web"
+)
+
+// reconnectDelay is how long clients wait before reconnecting after a shutdown: about one restart.
+const reconnectDelay = time.Second
+
+// meetings connects the SFU, TURN, signaling and the web client, and implements the admin API's
+// view of them.
+type meetings struct {
+	node       *sfu.Node
+	relay      *turnServer
+	keys       *relay.Relay  // nil: no KMS
+	identity   *identityLink // nil: no identity service
+	steering   steering
+	streams    *icetcp.Server // nil: no ICE-TCP
+	streaming  sync.WaitGroup
+	recorder   *record.Recorder // nil: recording is disabled
+	webhooks   *webhook.Sender  // nil: no webhooks
+	service    *signaling.Service
+	activity   activityLog
+	watching   *run.Group      // records TURN refusals; nil: TURN is disabled
+	releaser   *memoryReleaser // observes SFU events on their way to signaling
+	store      *store.Store
+	rooms      *signaling.Rooms
+	tokens     *signaling.Tokens
+	handler    http.Handler
+	ownerToken string
+	url        string // base URL of links; set before anything is served
+}
+
+// openMeetings opens the media port and builds the handler of the HTTPS port.
+func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
+	cfg, dir := opts.Config, opts.DataDir
+	m := &meetings{}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, m.close())
+		}
+	}()
+	// Each purpose derives its own key from the one secret on disk.
+	seed, err := token.LoadSeed(datadir.Seed(dir))
+	if err != nil {
+		return nil, err
+	}
+	owner, text, err := token.LoadBearer(datadir.OwnerToken(dir))
+	if err != nil {
+		return nil, err
+	}
+	m.ownerToken = text
+	m.tokens = &signaling.Tokens{Signer: token.NewSigner(seed.Derive("tokens")), Owner: owner}
+	database := datadir.CoreStore(dir, cfg)
+	database.SmallCache, database.Log = true, log
+	if m.store, err = store.Open(ctx, database); err != nil {
+		return nil, err
+	}
+	m.activity = newActivityLog(cfg.Activity, m.store, opts.Version, log, metrics)
+	m.rooms = signaling.NewRooms(id.NewRooms(seed.Derive("rooms").Key()), m.store)
+	m.relay = &turnServer{cfg: cfg.TURN, log: log}
+	if err := m.relay.loadCredentials(seed); err != nil {
+		return nil, err
+	}
+	media := &signaling.NodeMedia{}
+	signals := signaling.Config{Media: media, Auth: m.tokens, Streams: m.tokens, ICE: m.relay, Directory: m.rooms, Participants: cfg.Media.MaxParticipants, Viewers: cfg.Media.MaxViewers}
+	if m.identity, err = newIdentityLink(cfg, dir, m.tokens, log); err != nil {
+		return nil, err
+	}
+	if m.identity != nil {
+		signals.Auth, signals.Policy, signals.Accounts = m.identity.accounts, m.identity.accounts, m.identity.accounts
+	}
+	if cfg.Media.Data {
+		signals.DataBytes = sfu.DataBytes
+	}
+	if cfg.Recording.Enabled {
+		if m.recorder, err = record.New(record.Config{
+			Directory: datadir.Recordings(dir, cfg.Recording.Directory), MaxBytes: int64(cfg.Recording.MaxBytes),
+		}, log); err != nil {
+			return nil, fmt.Errorf("recording.directory: %w", err)
+		}
+		signals.Recorder = media
+	}
+	if m.webhooks, err = newWebhooks(cfg.Webhooks, dir, log, metrics); err != nil {
+		return nil, fmt.Errorf("webhooks: %w", err)
+	}
+	signals.Witness = m.activity
+	if m.webhooks != nil {
+		signals.Witness = eventListeners{m.activity, webhookListener{m.webhooks, log}}
+	}
+	if m.service, err = signaling.New(signals, log); err != nil {
+		return nil, err
+	}
+	m.releaser = newMemoryReleaser(m.service)
+	m.relay.allocated = m.releaser.allocated
+	public, err := publicAddresses(cfg.Media)
+	if err != nil {
+		return nil, err
+	}
+	mediaKey := seed.Derive("media").Key()
+	secret, err := transport.NewUfragKey(mediaKey[:])
+	if err != nil {
+		return nil, err
+	}
+	streamPort := uint16(0)
+	if cfg.Media.TCP {
+		streamPort = publicHTTPSPort(cfg, port)
+	}
+	m.steering.sessions = cfg.Media.MaxSessions
+	if m.node, err = sfu.NewNode(sfu.Config{
+		Listen:        netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(cfg.Media.Port)),
+		Public:        public,
+		Secret:        secret,
+		Observer:      m.releaser,
+		Recorder:      m.recorder,
+		MaxSessions:   cfg.Media.MaxSessions,
+		MaxEndpoints:  cfg.Media.MaxParticipants + cfg.Media.MaxViewers,
+		Loudest:       cfg.Media.Loudest,
+		Videos:        cfg.Media.Videos,
+		NoData:        !cfg.Media.Data,
+		Beside:        cfg.TURN.Enabled || cfg.Media.TCP,
+		StreamPort:    streamPort,
+		Relay:         cfg.TURN.Enabled && cfg.TURN.SharedPorts,
+		Shards:        cfg.Media.Shards,
+		Steering:      m.steering.open,
+		ReceiveBuffer: cfg.Media.ReceiveBuffer, SendBuffer: cfg.Media.SendBuffer,
+	}, log); err != nil {
+		return nil, fmt.Errorf("media.port: %w (%s)", err, doctorHint)
+	}
+	m.steering.expose(metrics)
+	media.Node = m.node
+	if cfg.Media.TCP {
+		m.serveICETCP(port, log, metrics)
+	}
+
+	mux := http.NewServeMux()
+	var frontend http.Handler = ws.New(m.service, ws.Config{Origins: origins(cfg.Server.URL), Embedders: cfg.Server.Embedders}, log)
+	if m.identity != nil {
+		frontend = m.identity.accounts.Middleware(frontend)
+		m.identity.mount(mux)
+	}
+	frontend = m.activity.recordRefusals(frontend, log)
+	for _, pattern := range ws.Patterns() {
+		mux.Handle(pattern, frontend)
+	}
+	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: origins(cfg.Server.URL)}, log), log)
+	for _, pattern := range whip.Patterns() {
+		mux.Handle(pattern, streams)
+	}
+	if m.keys, err = newKMSRelay(cfg.KMS, dir, log); err != nil {
+		return nil, err
+	}
+	if m.keys != nil {
+		mux.Handle(m.keys.Pattern(), m.keys)
+	}
+	mux.Handle("/", web.Handler(web.Config{Embedders: cfg.Server.Embedders}))
+	m.handler = mux
+
+	if cfg.TURN.Enabled {
+		if err := m.relay.open(cfg, cert, port, m.node, metrics); err != nil {
+			return nil, err
+		}
+		m.watching = run.NewGroup(context.WithoutCancel(ctx))
+		m.watching.Go("turn refusals", m.activity.recordTURNRefusals(m.relay.server.Stats))
+	}
+	obs.Expose(metrics, "sotto_signaling", "Rooms and signaling sessions", func() (signaling.Stats, error) { return m.service.Stats(), nil })
+	obs.Expose(metrics, "sotto_store", "Database", func() (store.Stats, error) { return m.store.Stats(), nil })
+	obs.Expose(metrics, "sotto_sfu", "SFU", func() (sfu.Stats, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		return m.node.Stats(ctx)
+	})
+	exposeQualityScores(metrics, m.node)
+	return m, nil
+}
+
+// serveICETCP accepts media over TCP.
+func (m *meetings) serveICETCP(port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) {
+	m.streams = icetcp.New(icetcp.Config{Receiver: m.node})
+	m.node.Carry(udp.Stream, m.streams)
+	m.streaming.Go(func() {
+		if err := m.streams.Serve(port.ICE); err != nil {
+			log.Error("ICE-TCP listener failed", "err", err)
+		}
+	})
+	obs.Expose(metrics, "sotto_ice_tcp", "ICE-TCP", func() (icetcp.Stats, error) { return m.streams.Stats(), nil })
+}
+
+func exposeQualityScores(metrics *obs.Metrics, node *sfu.Node) {
+	for i, s := range node.Scores() {
+		direction := "publication"
+		if s.Slot {
+			direction = "slot"
+		}
+		metrics.HistogramFunc("sotto_sfu_quality_score", "Quality score of tracks, from 1 (bad) to 5, sampled every two seconds.",
+			sfu.ScoreBounds[:], func() obs.Histogram {
+				now := node.Scores()[i]
+				return obs.Histogram{Counts: now.Counts[:], Sum: now.Sum}
+			}, obs.Label{Name: "kind", Value: s.Kind.String()}, obs.Label{Name: "way", Value: direction})
+	}
+}
+
+// publicAddresses parses media.public_addresses. Port 0 stands for the media port.
+func publicAddresses(m config.Media) ([]netip.AddrPort, error) {
+	out := make([]netip.AddrPort, 0, len(m.PublicAddresses))
+	for _, text := range m.PublicAddresses {
+		addr, err := netip.ParseAddr(text)
+		if err != nil {
+			return nil, fmt.Errorf("media.public_addresses: %w", err)
+		}
+		out = append(out, netip.AddrPortFrom(addr, 0))
+	}
+	return out, nil
+}
+
+// origins returns the allowed origin of the web client, which behind a reverse proxy differs from
+// the Host header.
+func origins(serverURL string) []string {
+	u, err := url.Parse(serverURL)
+	if err != nil || u.Host == "" {
+		return nil
+	}
+	if host, port, err := net.SplitHostPort(u.Host); err == nil && port == "443" {
+		return []string{host}
+	}
+	return []string{u.Host}
+}
+
+// notifyShutdown ends recordings, tells clients that the server is stopping, and closes their sockets.
+func (m *meetings) notifyShutdown() {
+	m.node.EndRecordings()
+	m.service.Stop("the server is shutting down", reconnectDelay)
+}
+
+// close ends sessions and media, and waits for their goroutines.
+func (m *meetings) close() error {
+	var errs []error
+	if m.keys != nil {
+		m.keys.Close()
+	}
+	if m.identity != nil {
+		errs = append(errs, m.identity.close())
+	}
+	if m.service != nil {
+		errs = append(errs, m.service.Close())
+	}
+	if m.watching != nil {
+		errs = append(errs, m.watching.Stop())
+	}
+	if m.relay != nil {
+		errs = append(errs, m.relay.close())
+	}
+	if m.streams != nil {
+		errs = append(errs, m.streams.Close())
+		m.streaming.Wait()
+	}
+	if m.node != nil {
+		errs = append(errs, m.node.Close(), m.steering.close())
+	}
+	if m.service != nil { // again, to deliver the SFU's last event: the end of a recording
+		errs = append(errs, m.service.Close())
+	}
+	if m.webhooks != nil {
+		m.webhooks.Close()
+	}
+	if m.releaser != nil {
+		m.releaser.stop()
+	}
+	if m.recorder != nil {
+		errs = append(errs, m.recorder.Close())
+	}
+	if m.activity.Log != nil {
+		errs = append(errs, m.activity.close())
+	}
+	if m.store != nil {
+		errs = append(errs, m.store.Close())
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,153 @@
+package backups
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+// credentialsVariable passes bucket credentials to child services, whose arguments are public.
+const credentialsVariable = "SOTTO_BACKUP_CREDENTIALS"
+
+// Schedule configures scheduled backups.
+type Schedule struct {
+	Keys        []string
+	To          []string
+	Credentials string // file; empty: the environment variable
+	Every       time.Duration
+	Full        time.Duration
+	Keep        time.Duration
+}
+
+// ScheduleOf returns the schedule of the [backup] section.
+func ScheduleOf(cfg config.Backup) Schedule {
+	return Schedule{
+		Keys: cfg.Keys, To: cfg.To, Credentials: cfg.CredentialsFile,
+		Every: time.Duration(cfg.EveryHours) * time.Hour, Full: time.Duration(cfg.FullHours) * time.Hour, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour,
+	}
+}
+
+// resolve reads the credentials.
+func (s Schedule) resolve() (regular.Schedule, error) {
+	out := regular.Schedule{Keys: s.Keys, To: s.To, Credentials: os.Getenv(credentialsVariable), Every: s.Every, Full: s.Full, Keep: s.Keep}
+	if s.Credentials != "" {
+		text, err := os.ReadFile(s.Credentials)
+		if err != nil {
+			return out, fmt.Errorf("backup credentials: %w", err)
+		}
+		out.Credentials = strings.TrimSpace(string(text))
+	}
+	return out, nil
+}
+
+// Start runs scheduled backups of the target in the group.
+func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
+	if len(s.To) == 0 {
+		return nil
+	}
+	schedule, err := s.resolve()
+	if err != nil {
+		return err
+	}
+	keepers, err := schedule.Open(target.Name, target.source(version), datadir.BackupState(target.Dir), log)
+	if err != nil {
+		return err
+	}
+	for i, k := range keepers {
+		group.Go("backup to "+s.To[i], k.Run)
+	}
+	return nil
+}
+
+// ConfigureServices adds the schedule to the arguments and environment of services that are about
+// to start. The credentials file is not passed on, because a service may be unable to read it.
+func (s Schedule) ConfigureServices(services []supervisor.Service, dataDir string, log *slog.Logger) error {
+	if len(s.To) == 0 {
+		return nil
+	}
+	schedule, err := s.resolve()
+	if err != nil {
+		return err
+	}
+	for i := range services {
+		child := &services[i]
+		child.Args = append(child.Args, s.args()...)
+		if schedule.Credentials != "" {
+			child.Env = append(child.Env, credentialsVariable+"="+schedule.Credentials)
+		}
+		if os.Geteuid() != 0 {
+			continue
+		}
+		uid, err := child.User(dataDir)
+		if err != nil {
+			return err
+		}
+		if uid != 0 { // root creates its own directories
+			grantDirectories(schedule.Directories(), child.Name, uid, log)
+		}
+	}
+	return nil
+}
+
+func (s Schedule) args() (out []string) {
+	for _, k := range s.Keys {
+		out = append(out, "--backup-key="+k)
+	}
+	for _, to := range s.To {
+		out = append(out, "--backup-to="+to)
+	}
+	return append(out, "--backup-every="+s.Every.String(), "--backup-full="+s.Full.String(), "--backup-keep="+s.Keep.String())
+}
+
+// grantDirectories gives a service its own subdirectory in each destination. A failure is only
+// logged, because the service works without backups.
+func grantDirectories(destinations []string, name string, uid int, log *slog.Logger) {
+	for _, to := range destinations {
+		dir := filepath.Join(to, name)
+		err := os.Mkdir(dir, 0o700)
+		if err == nil || errors.Is(err, fs.ErrExist) {
+			err = supervisor.HandOver(dir, uid)
+		}
+		if err != nil {
+			log.Error("cannot create the backup directory of a service; create it for that user and restart", "process", name, "user", uid, "err", err)
+		}
+	}
+}
+
+// Expose registers the backup metrics of one process. Destinations are labelled by number, so that
+// their names do not appear in metrics.
+func (s Schedule) Expose(m *obs.Metrics, process, dataDir string) {
+	for i, to := range s.To {
+		labels := []obs.Label{{Name: "service", Value: process}, {Name: "place", Value: strconv.Itoa(i + 1)}}
+		gauge := func(name, help string, value func(regular.Status) float64) {
+			m.GaugeFunc("sotto_backup_"+name, help, func() float64 {
+				status, _ := regular.Read(datadir.BackupState(dataDir), to) // zero until the first backup
+				return value(status)
+			}, labels...)
+		}
+		gauge("made_timestamp_seconds", "Unix time of the last successful backup.", func(status regular.Status) float64 { return unixSeconds(status.Made) })
+		gauge("proved_timestamp_seconds", "Unix time of the last successful test restore.", func(status regular.Status) float64 { return unixSeconds(status.Proved) })
+		gauge("bytes", "Size of the last backup in bytes.", func(status regular.Status) float64 { return float64(status.Bytes) })
+		gauge("failures", "Failed attempts since the last successful backup.", func(status regular.Status) float64 { return float64(status.Failures) })
+	}
+}
+
+func unixSeconds(t time.Time) float64 {
+	if t.IsZero() {
+		return 0
+	}
+	return float64(t.Unix())
+}

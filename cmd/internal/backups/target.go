@@ -1,0 +1,58 @@
+// Package backups implements the backup and restore commands and starts scheduled backups, for the
+// core, the KMS and the identity service. Each process backs itself up, so that none can read the
+// data of another.
+package backups
+
+import (
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// Target is the data of one trust domain.
+type Target struct {
+	Name  string // "core", "kms" or "identity"
+	Dir   string
+	Files []string // secrets and certificates, relative to Dir
+	Store store.Config
+
+	ownUser bool // Dir belongs to a service, which may run as its own user
+}
+
+// Core returns the target of the appliance itself.
+func Core(cfg config.Config, dir string) Target {
+	return Target{
+		Name: "core", Dir: dir, Store: datadir.CoreStore(dir, cfg),
+		Files: []string{"seed", "owner-token", "webhook-secret", "admin", "tls"},
+	}
+}
+
+// KMS returns the target of a KMS: its wrapped keys and its identity. The seal key is never included.
+func KMS(dir, database string) Target {
+	return Target{
+		Name: "kms", Dir: dir, Store: datadir.KMSStore(dir, database), ownUser: true,
+		Files: []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
+	}
+}
+
+// Identity returns the target of an identity service: accounts, token signing keys and its identity.
+func Identity(dir, database string) Target {
+	return Target{
+		Name: "identity", Dir: dir, Store: datadir.IdentityStore(dir, database), ownUser: true,
+		Files: []string{"seed", "static-seed", "certificate.pem", "certificate-key.pem"},
+	}
+}
+
+func (t Target) source(version string) backup.Source {
+	return backup.Source{Dir: t.Dir, Files: t.Files, Store: t.Store, Program: version}
+}
+
+// asOwner runs work with no more privileges than the owner of a service's directory has.
+func (t Target) asOwner(work func() error) error {
+	if !t.ownUser {
+		return work()
+	}
+	return supervisor.AsOwner(t.Dir, work)
+}

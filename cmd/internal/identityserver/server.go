@@ -1,0 +1,191 @@
+// Package identityserver composes the process of the identity service. Start with [Run].
+package identityserver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/identity"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/httptunnel"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/kms/channel"
+	"github.com/sotto-edge/sotto/kms/door"
+	"github.com/sotto-edge/sotto/kms/known"
+	"github.com/sotto-edge/sotto/kms/link"
+	"github.com/sotto-edge/sotto/kms/sealed"
+)
+
+// Config configures Run. The help of `sotto identity serve` describes each option and its default.
+type Config struct {
+	Data, Domain, Database string
+	KMSRoots               string // PEM file
+	SocketDir, AdminSocket string
+	Listen                 string // address for HTTPS; empty: none
+
+	Endpoint service.Endpoint
+	Backups  backups.Schedule
+	Version  string
+
+	Stdout, Stderr io.Writer
+}
+
+// applyDefaults fills in the optional paths and validates the options.
+func (c *Config) applyDefaults() error {
+	c.SocketDir = cmp.Or(c.SocketDir, datadir.IdentitySockets(c.Data))
+	c.AdminSocket = cmp.Or(c.AdminSocket, filepath.Join(c.Data, datadir.IdentityAdminSocket))
+	if c.Listen != "" && c.Endpoint.Cert == "" {
+		return errors.New("identity: --listen requires --cert, because browsers and other services do not trust a self-signed certificate")
+	}
+	return c.Endpoint.Validate()
+}
+
+// Run serves an identity service until the context ends or a component fails.
+func Run(ctx context.Context, c Config) (err error) {
+	if err := c.applyDefaults(); err != nil {
+		return err
+	}
+	log := service.NewLogger(c.Stderr)
+	lock, err := supervisor.Lock(c.Data)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	seed, err := token.LoadSeed(datadir.Seed(c.Data))
+	if err != nil {
+		return err
+	}
+	storeCfg := datadir.IdentityStore(c.Data, c.Database)
+	storeCfg.Log = log
+	database, err := store.Open(ctx, storeCfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, database.Close()) }()
+	svc, err := identity.Open(ctx, identity.Config{Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Log: log})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, svc.Close()) }()
+	claim, err := svc.Claim(ctx)
+	if err != nil {
+		return err
+	}
+	certs := known.Config{Service: channel.ServiceIdentity, Dir: c.Data, Domain: c.Domain, CertFile: c.Endpoint.Cert, KeyFile: c.Endpoint.Key}
+	identities, err := known.Load(certs)
+	if err != nil {
+		return err
+	}
+	channelServer, err := sealed.New(sealed.Config{
+		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, svc, text) }, Log: log,
+	}, identities)
+	if err != nil {
+		return err
+	}
+	group := run.NewGroup(ctx)
+	group.Go("identity", known.Keeping(certs, identities, channelServer.SetIdentities, log))
+	if err := c.Backups.Start(group, backups.Identity(c.Data, c.Database), c.Version, log); err != nil {
+		return errors.Join(err, group.Stop())
+	}
+	return errors.Join(c.acceptClients(group, svc, channelServer, claim, log), group.Wait())
+}
+
+// kmsRoots returns the trust roots of an organisation's KMS. It reads the file on every call,
+// because the KMS may start later than this service.
+func (c Config) kmsRoots(domain string) [][]byte {
+	if c.KMSRoots == "" || domain != c.Domain {
+		return nil
+	}
+	roots, _ := certfile.Load(c.KMSRoots) // none until the file exists
+	return roots
+}
+
+// acceptClients opens the sockets and the relay connection, and prints the banner. On failure it
+// stops the group.
+func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelServer *sealed.Server, claim string, log *slog.Logger) error {
+	fail := func(err error) error { return errors.Join(err, group.Stop()) }
+	if err := errors.Join(os.MkdirAll(c.SocketDir, 0o755), os.Chmod(c.SocketDir, 0o755)); err != nil {
+		return fail(err)
+	}
+	for _, s := range []struct {
+		path    string
+		handler http.Handler
+		mode    os.FileMode
+	}{
+		{filepath.Join(c.SocketDir, datadir.IdentitySocket), svc.Open(), 0o666}, // every request authenticates itself
+		{c.AdminSocket, svc.Operator(), 0o600},
+	} {
+		l, err := door.Unix(s.path)
+		if err != nil {
+			return fail(err)
+		}
+		group.Go(filepath.Base(s.path), httpserver.Service(l, s.handler, log))
+		if err := os.Chmod(s.path, s.mode); err != nil {
+			return fail(err)
+		}
+	}
+	serve := func(ctx context.Context, conn link.Conn) { channelServer.Serve(ctx, conn) }
+	l, err := door.Unix(filepath.Join(c.SocketDir, datadir.IdentityRelaySocket))
+	if err != nil {
+		return fail(err)
+	}
+	group.Go("sealed", door.Listening(l, serve))
+	if err := os.Chmod(filepath.Join(c.SocketDir, datadir.IdentityRelaySocket), 0o666); err != nil {
+		return fail(err)
+	}
+	if c.Listen != "" {
+		l, err := net.Listen("tcp", c.Listen)
+		if err != nil {
+			return fail(err)
+		}
+		group.Go("https", httpserver.ServiceTLS(l, c.Endpoint.Cert, c.Endpoint.Key, svc, log))
+	}
+	if c.Endpoint.Relay != "" {
+		dial, err := c.Endpoint.RelayDialer("identity", c.Domain, log)
+		if err != nil {
+			return fail(err)
+		}
+		group.Go("relay", dial.Dialling(serve))
+	}
+	c.printBanner(claim)
+	return nil
+}
+
+// printBanner prints the start-up banner. Under an appliance, which has its own banner, it prints
+// only the claim code.
+func (c Config) printBanner(claim string) {
+	if run.Supervised() {
+		if claim != "" {
+			fmt.Fprintf(c.Stdout, "  Claim code   %s\n               sign up with this code to become the first administrator of %s\n\n", claim, c.Domain)
+		}
+		return
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n  Identity service for %s\n\n", c.Domain)
+	if claim != "" {
+		fmt.Fprintf(&b, "  Claim code   %s\n               sign up with this code to become the first administrator\n", claim)
+	}
+	fmt.Fprintf(&b, "  Serving      %s\n", c.SocketDir)
+	fmt.Fprintf(&b, "  Data         %s\n", c.Data)
+	if c.Endpoint.Cert == "" {
+		fmt.Fprintf(&b, "  Certificate  %s (self-signed; give it to clients as their trust root)\n", known.CertificateFile(c.Data))
+	}
+	fmt.Fprintf(&b, "  Press Ctrl-C to stop.\n\n")
+	fmt.Fprint(c.Stdout, b.String())
+}

@@ -1,0 +1,120 @@
+package kmsserver
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"os"
+	"strings"
+
+	"github.com/coder/websocket"
+
+	client "github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/kms"
+	"github.com/sotto-edge/sotto/kms/abroad"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/known"
+	"github.com/sotto-edge/sotto/kms/link"
+	"github.com/sotto-edge/sotto/kms/relay"
+	"github.com/sotto-edge/sotto/kms/wire"
+)
+
+// federation holds the clients of other organisations' KMSes. Abroad is nil if there are none.
+type federation struct {
+	*abroad.Abroad
+	clients []*client.Client
+}
+
+// openFederation creates a client for each peer. The clients connect on first use.
+func (c Config) openFederation(keys *keyring.Keyring, certs known.Config, roots *x509.CertPool, log *slog.Logger) (*federation, error) {
+	if len(c.Peers) == 0 {
+		return &federation{}, nil
+	}
+	if roots == nil {
+		return nil, errors.New("kms: --peer requires --peers, the CA certificates of the peers")
+	}
+	httpClient, err := c.peerHTTPClient()
+	if err != nil {
+		return nil, err
+	}
+	out, holders := &federation{}, map[string]abroad.Holder{}
+	for domain, base := range c.Peers {
+		url := strings.TrimRight(base, "/") + "/kms/" + domain
+		peer, err := client.New(client.Config{
+			Domain: domain, Roots: roots, Client: c.Domain,
+			Certificate: func() ([][]byte, crypto.Signer, error) { return known.Certificate(certs) },
+			Dial: func(ctx context.Context) (client.Conn, error) {
+				conn, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: httpClient, Subprotocols: []string{relay.Subprotocol("kms")}})
+				if err != nil {
+					return nil, err
+				}
+				return link.Socket(conn), nil
+			},
+		})
+		if err != nil {
+			return nil, fmt.Errorf("kms: peer %s: %w", domain, err)
+		}
+		out.clients, holders[domain] = append(out.clients, peer), peer
+	}
+	out.Abroad, err = abroad.New(abroad.Config{Holders: holders, Log: log, Journal: func(ctx context.Context, caller wire.Caller, object wire.URI, refused string) error {
+		outcome := audit.Done
+		if refused != "" {
+			outcome = audit.Refused
+		}
+		return keys.Note(ctx, caller, "key.release", object, outcome, cmp.Or(refused, "held by "+object.Host))
+	}})
+	return out, err
+}
+
+// peerHTTPClient returns the client that connects to the peers' appliances. It trusts the system's
+// CAs and those of --peers and --relay-roots.
+func (c Config) peerHTTPClient() (*http.Client, error) {
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range []string{c.PeerRoots, c.Endpoint.RelayRoots} {
+		if file == "" {
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		roots.AppendCertsFromPEM(text)
+	}
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}, nil
+}
+
+// holder returns the server's source of federated keys, or nil without peers.
+func (f *federation) holder() kms.Holder {
+	if f.Abroad == nil {
+		return nil
+	}
+	return f.Abroad
+}
+
+// forget zeroizes the cached keys of the peers.
+func (f *federation) forget() {
+	if f.Abroad != nil {
+		f.Forget()
+	}
+}
+
+func (f *federation) close() error {
+	var errs []error
+	for _, c := range f.clients { // first, to end the goroutines that wait for their revocations
+		errs = append(errs, c.Close())
+	}
+	if f.Abroad != nil {
+		errs = append(errs, f.Abroad.Close())
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,93 @@
+package kmsserver
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms"
+	"github.com/sotto-edge/sotto/kms/audit"
+)
+
+// Syslog configures the export of the audit log.
+type Syslog struct {
+	Syslog      string // HOST:PORT; empty: no export
+	SyslogRoots string // PEM file of trusted CAs; empty: the system's
+	SyslogCert  string // PEM file of the client certificate and its key
+}
+
+// start starts the export. It returns nil if none is configured.
+func (c Syslog) start(s *store.Store, log *slog.Logger) (*audit.Sink, error) {
+	if c.Syslog == "" {
+		return nil, nil
+	}
+	name, _, err := net.SplitHostPort(c.Syslog)
+	if err != nil {
+		return nil, err
+	}
+	cfg := &tls.Config{ServerName: name}
+	if c.SyslogRoots != "" {
+		if cfg.RootCAs, err = certfile.LoadPool(c.SyslogRoots); err != nil {
+			return nil, err
+		}
+	}
+	if c.SyslogCert != "" {
+		pair, err := tls.LoadX509KeyPair(c.SyslogCert, c.SyslogCert)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Certificates = []tls.Certificate{pair}
+	}
+	host, err := os.Hostname()
+	if err != nil {
+		return nil, err
+	}
+	return audit.StartSink(audit.SinkConfig{Store: s, Address: c.Syslog, TLS: cfg, Host: host, Log: log}), nil
+}
+
+// logReadiness returns a task that logs each change of readiness.
+func logReadiness(ready func() error, log *slog.Logger) func(context.Context) error {
+	return func(ctx context.Context) error {
+		tick := time.NewTicker(5 * time.Second)
+		defer tick.Stop()
+		last := ""
+		for {
+			select { // wait first: at start-up the KMS may be waiting for the identity service
+			case <-tick.C:
+			case <-ctx.Done():
+				return nil
+			}
+			now := ""
+			if err := ready(); err != nil {
+				now = err.Error()
+			}
+			switch {
+			case now == "" && last != "":
+				log.Info("ready again")
+			case (now == "") != (last == ""):
+				log.Warn("not ready", "why", now)
+			}
+			last = now
+		}
+	}
+}
+
+func (c Config) metrics(server *kms.Server, ready func() error) http.Handler {
+	m := obs.NewMetrics(c.Version)
+	obs.Expose(m, "sotto_kms", "KMS sessions and requests", func() (kms.Counts, error) { return server.Counts(), nil })
+	m.GaugeFunc("sotto_kms_ready", "1 if the KMS is ready, otherwise 0.", func() float64 {
+		if ready() != nil {
+			return 0
+		}
+		return 1
+	})
+	c.Backups.Expose(m, "kms", c.Data)
+	return m.Handler()
+}

@@ -1,0 +1,128 @@
+package kmsserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/user"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+// Location identifies the storage of a KMS.
+type Location struct {
+	Data     string
+	Database string // empty: SQLite in Data
+	Domain   string
+}
+
+// NewSeal selects what will wrap the root key. Exactly one field is set.
+type NewSeal struct {
+	NewShares  string // THRESHOLD/TOTAL
+	NewSealKey string // file to create
+	NewModule  string // command line of sotto-hsm
+}
+
+func (n NewSeal) create(dataDir string) (seal.Keeper, []seal.Share, error) {
+	switch {
+	case n.NewSealKey != "":
+		k, err := seal.NewFile(n.NewSealKey, dataDir)
+		return k, nil, err
+	case n.NewModule != "":
+		k, err := startModule(n.NewModule)
+		return k, nil, err
+	}
+	var threshold, total int
+	if c, err := fmt.Sscanf(n.NewShares, "%d/%d", &threshold, &total); c != 2 || err != nil {
+		return nil, nil, fmt.Errorf("kms: invalid --new-shares %q: expected THRESHOLD/TOTAL, such as 3/5", n.NewShares)
+	}
+	return seal.NewShares(threshold, total)
+}
+
+func printShares(w io.Writer, shares []seal.Share) {
+	if len(shares) == 0 {
+		return
+	}
+	fmt.Fprintf(w, "Give one share to each holder. Shares are shown only once and are not stored. Without enough of them, all keys are lost.\n\n")
+	for _, s := range shares {
+		fmt.Fprintf(w, "  %d  %s\n", s.Number(), s.Text())
+	}
+	fmt.Fprintln(w)
+}
+
+// Init creates the first root key and prints its shares, if it has any.
+func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err error) {
+	lock, err := supervisor.Lock(c.Data)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	s, err := store.Open(ctx, datadir.KMSStore(c.Data, c.Database))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	wrapper, shares, err := with.create(c.Data)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, wrapper.Close()) }()
+	if err := seal.New(time.Now).Init(ctx, s, wrapper); err != nil {
+		return err
+	}
+	printShares(out, shares)
+	return nil
+}
+
+// Reshare re-wraps the root key, records that in the audit log, and prints the new shares, if there
+// are any. The KMS must be stopped.
+func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out io.Writer) (err error) {
+	lock, err := supervisor.Lock(c.Data)
+	if err != nil {
+		return fmt.Errorf("%w (stop the KMS first: it keeps using the seal that unsealed it)", err)
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	operator, err := user.Current()
+	if err != nil {
+		return err
+	}
+	s, err := store.Open(ctx, datadir.KMSStore(c.Data, c.Database))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	current, err := from.openWrapper(c.Data)
+	if err != nil {
+		return err
+	}
+	barrier := seal.New(time.Now)
+	if err := barrier.Unseal(ctx, s, current); err != nil {
+		return errors.Join(err, current.Close())
+	}
+	defer func() { err = errors.Join(err, barrier.Seal()) }()
+	ring, err := keyring.Open(keyring.Config{Host: c.Domain, Store: s, Barrier: barrier})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, ring.Close()) }()
+	next, shares, err := to.create(c.Data)
+	if err != nil {
+		return err
+	}
+	// Print first: a crash after the change would otherwise lose the shares, and all keys with them.
+	printShares(out, shares)
+	switch err := ring.Reshare(ctx, operator.Username, next); {
+	case errors.Is(err, store.ErrUnknown):
+		return errors.Join(fmt.Errorf("kms: the outcome is unknown: either %s or %s unseals the root key; keep both and try each: %w", current.ID(), next.ID(), err), next.Close())
+	case err != nil:
+		return errors.Join(fmt.Errorf("kms: the root key is unchanged, and %s does not unseal it: %w", next.ID(), err), next.Close())
+	}
+	fmt.Fprintf(out, "The root key is now wrapped by %s; %s no longer unseals it.\n", next.ID(), current.ID())
+	return nil
+}

@@ -1,0 +1,241 @@
+// Package kmsserver composes the KMS process, and implements the commands that work on the database
+// of a KMS directly. Start with [Run].
+package kmsserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms"
+	"github.com/sotto-edge/sotto/kms/access"
+	"github.com/sotto-edge/sotto/kms/door"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/known"
+	"github.com/sotto-edge/sotto/kms/link"
+	"github.com/sotto-edge/sotto/kms/ops"
+	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/wire"
+)
+
+// Config configures Run. The help of `sotto kms serve` describes each option and its default.
+type Config struct {
+	Data, Domain, Database string
+	Unseal                 UnsealConfig
+	Identity, Issuers      string            // the source of user tokens; at most one is set
+	PeerRoots              string            // PEM file
+	Peers                  map[string]string // appliance URL by domain
+
+	Socket, OpsSocket, AccountsSocket string
+
+	Endpoint service.Endpoint
+	Syslog   Syslog
+	Backups  backups.Schedule
+	Version  string
+
+	Stdout, Stderr io.Writer
+}
+
+// applyDefaults fills in the optional paths and validates the options.
+func (c *Config) applyDefaults() error {
+	if c.Issuers != "" && c.Identity != "" {
+		return errors.New("kms: --issuers and --identity cannot be used together")
+	}
+	c.Unseal.KeyFile = cmp.Or(c.Unseal.KeyFile, datadir.KMSSealKey(c.Data))
+	c.Issuers = cmp.Or(c.Issuers, filepath.Join(c.Data, "issuers.pem"))
+	c.OpsSocket = cmp.Or(c.OpsSocket, datadir.KMSOpsSocket(c.Data))
+	c.AccountsSocket = cmp.Or(c.AccountsSocket, datadir.KMSAccountsSocket(c.Data))
+	if c.Endpoint.Relay == "" {
+		c.Socket = cmp.Or(c.Socket, datadir.KMSSocket(c.Data))
+	}
+	return c.Endpoint.Validate()
+}
+
+// Run serves a KMS until the context ends or a component fails.
+func Run(ctx context.Context, c Config) (err error) {
+	if err := c.applyDefaults(); err != nil {
+		return err
+	}
+	log := service.NewLogger(c.Stderr)
+	lock, err := supervisor.Lock(c.Data)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+
+	storeCfg := datadir.KMSStore(c.Data, c.Database)
+	storeCfg.Log = log
+	database, err := store.Open(ctx, storeCfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, database.Close()) }()
+	barrier, err := c.Unseal.OpenBarrier(ctx, database, c.Data, log)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, barrier.Seal()) }()
+	sink, err := c.Syslog.start(database, log)
+	if err != nil {
+		return err
+	}
+	if sink != nil {
+		defer func() { err = errors.Join(err, sink.Close()) }()
+	}
+	keys, err := keyring.Open(keyring.Config{
+		Host: c.Domain, Store: database, Barrier: barrier, Spool: filepath.Join(c.Data, "spool"), Sink: sink, Log: log,
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, keys.Close()) }()
+	if err := keys.Resume(ctx); err != nil && !errors.Is(err, seal.ErrSealed) {
+		return err
+	}
+	var server *kms.Server
+	users, err := c.loadUsers(func(user, device string) { server.Forget(user, device) }, func() { server.Rejudge() }, log)
+	if err != nil {
+		return err
+	}
+	ready := func() error { return errors.Join(keys.Ready(), users.Ready()) }
+	var peerRoots *x509.CertPool
+	if c.PeerRoots != "" {
+		if peerRoots, err = certfile.LoadPool(c.PeerRoots); err != nil {
+			return err
+		}
+	}
+	certs := known.Config{Dir: c.Data, Domain: c.Domain, CertFile: c.Endpoint.Cert, KeyFile: c.Endpoint.Key}
+	identity, err := known.Load(certs)
+	if err != nil {
+		return err
+	}
+	auditLog := access.NewAuditLog(keys, c.Domain, func() bool { sealed, _ := barrier.Sealed(); return sealed }, log)
+	peers, err := c.openFederation(keys, certs, peerRoots, log)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, peers.close()) }()
+	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
+		Keys: keys, Resources: keys, Tokens: access.WithServices(users, keys), Gate: users,
+		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
+	}, identity)
+	if err != nil {
+		return err
+	}
+	auditGroup := run.NewGroup(context.WithoutCancel(ctx)) // ends after the sessions
+	auditGroup.Go("audit log", auditLog.Run)
+	defer func() { err = errors.Join(err, auditGroup.Stop()) }()
+	group := run.NewGroup(ctx)
+	group.Go("readiness", logReadiness(ready, log))
+	group.Go("identity", known.Keeping(certs, identity, server.SetIdentities, log))
+	group.Go("users", users.Run)
+	for _, s := range []struct {
+		name, path string
+		handler    http.Handler
+	}{
+		{"operators", c.OpsSocket, ops.New(ops.Config{
+			Keyring: keys, Ready: ready, Metrics: c.metrics(server, ready), Log: log,
+			Forget: func(account string) { server.Forget(account, "") }, Sealed: peers.forget,
+		})},
+		{"administrators", c.AccountsSocket, ops.Administration{
+			Host: c.Domain, Keyring: keys, Refused: auditLog.AdminRefused, Log: log, Visitors: issuer.Visitors{
+				Tokens: users, Proofs: dpop.NewVerifier(dpop.Config{NonceOnly: store.Remote(storeCfg.Database)}),
+				SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
+			},
+		}.Handler()},
+	} {
+		l, err := door.Unix(s.path)
+		if err != nil {
+			return errors.Join(err, group.Stop())
+		}
+		group.Go(s.name, httpserver.Service(l, s.handler, log))
+	}
+	if err := c.Backups.Start(group, backups.KMS(c.Data, c.Database), c.Version, log); err != nil {
+		return errors.Join(err, group.Stop())
+	}
+	return errors.Join(c.acceptClients(group, server, log), group.Wait())
+}
+
+// loadUsers returns the configured source of user tokens.
+func (c Config) loadUsers(signedOut func(user, device string), keysChanged func(), log *slog.Logger) (access.Users, error) {
+	if c.Identity == "" {
+		return access.LoadIssuerFile(c.Issuers, keysChanged, log)
+	}
+	return access.FollowIdentity(access.IdentityConfig{
+		Address: c.Identity, StateFile: filepath.Join(c.Data, "issuer"), SignedOut: signedOut, KeysChanged: keysChanged, Log: log,
+	}), nil
+}
+
+// sessionJournal writes session events to the audit chain and to the process log.
+type sessionJournal struct {
+	audit *access.AuditLog
+	log   kms.LogJournal
+}
+
+// Opened implements kms.Journal.
+func (j sessionJournal) Opened(ctx context.Context, caller wire.Caller) error {
+	if err := j.audit.SessionOpened(caller); err != nil {
+		return err
+	}
+	return j.log.Opened(ctx, caller)
+}
+
+// Refused implements kms.Journal.
+func (j sessionJournal) Refused(ctx context.Context, caller wire.Caller, cause kms.Cause) {
+	if j.audit.SessionRefused(caller, string(cause)) {
+		j.log.Refused(ctx, caller, cause)
+	}
+}
+
+// acceptClients opens the client socket and the relay connection, and prints the banner. On failure
+// it stops the group.
+func (c Config) acceptClients(group *run.Group, server *kms.Server, log *slog.Logger) error {
+	serve := func(ctx context.Context, conn link.Conn) { server.Serve(ctx, conn) }
+	fail := func(err error) error { return errors.Join(err, group.Stop()) }
+	var addresses []string
+	if c.Socket != "" {
+		l, err := door.Unix(c.Socket)
+		if err != nil {
+			return fail(err)
+		}
+		group.Go("socket", door.Listening(l, serve))
+		addresses = append(addresses, c.Socket)
+	}
+	if c.Endpoint.Relay != "" {
+		dialer, err := c.Endpoint.RelayDialer("kms", c.Domain, log)
+		if err != nil {
+			return fail(err)
+		}
+		group.Go("relay", dialer.Dialling(serve))
+		addresses = append(addresses, dialer.URL)
+	}
+	fmt.Fprintf(c.Stdout, "\n  KMS for %s\n\n", c.Domain)
+	for _, w := range addresses {
+		fmt.Fprintf(c.Stdout, "  Serving      %s\n", w)
+	}
+	fmt.Fprintf(c.Stdout, "  Data         %s\n", c.Data)
+	if !c.Unseal.withoutFile() {
+		fmt.Fprintf(c.Stdout, "  Seal key     %s (all keys are lost without it; keep a copy elsewhere)\n", c.Unseal.KeyFile)
+	}
+	if c.Endpoint.Cert == "" {
+		fmt.Fprintf(c.Stdout, "  Certificate  %s (self-signed; give it to clients as their trust root)\n", known.CertificateFile(c.Data))
+	}
+	fmt.Fprintf(c.Stdout, "  Press Ctrl-C to stop.\n\n")
+	return nil
+}

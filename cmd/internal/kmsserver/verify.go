@@ -1,0 +1,106 @@
+package kmsserver
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+// VerifyConfig configures VerifyAudit.
+type VerifyConfig struct {
+	Data, Database string
+	SealKey        string   // empty: the default file, if it exists
+	Anchors        []string // CHAIN/ROW/HASH
+}
+
+// VerifyAudit checks every audit chain without changing anything. It prints a line for each chain
+// and each problem, and returns the number of problems.
+func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems int, err error) {
+	anchors, err := parseAnchors(c.Anchors)
+	if err != nil {
+		return 0, err
+	}
+	s, err := store.Inspect(ctx, datadir.KMSStore(c.Data, c.Database))
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	barrier := seal.New(time.Now)
+	defer func() { err = errors.Join(err, barrier.Seal()) }()
+	file := cmp.Or(c.SealKey, datadir.KMSSealKey(c.Data))
+	switch wrapper, err := seal.OpenFile(file, c.Data); {
+	case err == nil:
+		if err := barrier.Unseal(ctx, s, wrapper); err != nil {
+			return 0, errors.Join(err, wrapper.Close())
+		}
+	case c.SealKey != "":
+		return 0, err
+	default:
+		fmt.Fprintf(out, "sealed: chain heads are not verified (%v)\n", err)
+	}
+	log := audit.New(barrier, time.Now)
+	reports, err := log.VerifyAll(ctx, s)
+	if err != nil {
+		return 0, err
+	}
+	for _, r := range reports {
+		if expected := anchors[r.Org]; expected != nil {
+			delete(anchors, r.Org)
+			if r, err = log.Verify(ctx, s, r.Org, expected...); err != nil {
+				return 0, err
+			}
+		}
+		problems += printReport(out, r)
+	}
+	for org := range anchors {
+		problems++
+		fmt.Fprintf(out, "%s: chain not found, although an anchor refers to it\n", chainName(org))
+	}
+	return problems, nil
+}
+
+// printReport prints the result for one chain and returns its number of problems.
+func printReport(out io.Writer, r audit.Report) int {
+	state := "whole"
+	if n := len(r.Problems); n > 0 {
+		state = fmt.Sprintf("NOT whole, %d problems", n)
+	}
+	fmt.Fprintf(out, "%s: %d rows, %s; head %s/%d/%s\n", chainName(r.Org), r.Rows, state, r.Org, r.Head.Seq, hex.EncodeToString(r.Head.Hash[:]))
+	for _, p := range r.Problems {
+		fmt.Fprintf(out, "  %s\n", p)
+	}
+	return len(r.Problems)
+}
+
+func chainName(org string) string { return cmp.Or(org, "the KMS itself") }
+
+// parseAnchors parses chain heads in the format that printReport prints.
+func parseAnchors(texts []string) (map[string][]audit.Anchor, error) {
+	out := map[string][]audit.Anchor{}
+	for _, text := range texts {
+		f := strings.Split(text, "/")
+		if len(f) != 3 {
+			return nil, fmt.Errorf("invalid anchor %q: expected CHAIN/ROW/HASH", text)
+		}
+		seq, err := strconv.ParseInt(f[1], 10, 64)
+		hash, err2 := hex.DecodeString(f[2])
+		a := audit.Anchor{Seq: seq}
+		if err != nil || err2 != nil || seq < 1 || len(hash) != len(a.Hash) {
+			return nil, fmt.Errorf("invalid anchor %q: expected CHAIN/ROW/HASH", text)
+		}
+		copy(a.Hash[:], hash)
+		out[f[0]] = append(out[f[0]], a)
+	}
+	return out, nil
+}

@@ -1,0 +1,52 @@
+package supervisor
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// ownerOf returns the user ID of a file's owner, or -1 if the system does not report it.
+func ownerOf(info fs.FileInfo) int {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int(s.Uid)
+	}
+	return -1
+}
+
+// AsOwner runs work with the user and group of the directory's owner if the process runs as root.
+// The owner could have planted links to mislead root, and must be able to open what work creates.
+// The whole process changes its user meanwhile, so use it only in commands that do nothing else.
+func AsOwner(dir string, work func() error) (err error) {
+	info, err := os.Stat(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return work()
+	}
+	if err != nil {
+		return err
+	}
+	s, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || s.Uid == 0 || os.Geteuid() != 0 {
+		return work()
+	}
+	groups, err := syscall.Getgroups()
+	if err != nil {
+		return err
+	}
+	group := os.Getegid()
+	defer func() {
+		err = errors.Join(err, syscall.Seteuid(0), syscall.Setegid(group), syscall.Setgroups(groups))
+	}()
+	for _, step := range []func() error{
+		func() error { return syscall.Setgroups([]int{int(s.Gid)}) },
+		func() error { return syscall.Setegid(int(s.Gid)) },
+		func() error { return syscall.Seteuid(int(s.Uid)) },
+	} {
+		if err := step(); err != nil {
+			return fmt.Errorf("%s belongs to user %d, and this process cannot switch to that user (%w); run the command as that user", dir, s.Uid, err)
+		}
+	}
+	return work()
+}

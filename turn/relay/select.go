@@ -1,0 +1,111 @@
+package relay
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"runtime"
+	"slices"
+)
+
+// SelectConfig configures Select.
+type SelectConfig struct {
+	// LoadKernel is NewTCX or NewXDP; nil selects the batch engine alone.
+	LoadKernel func(flows int) (*Kernel, error)
+	// RequireKernel makes Select fail, instead of falling back, if the kernel engine is unavailable.
+	RequireKernel bool
+	// Allocations is the maximum number of allocations, which sizes the kernel's flow table.
+	Allocations int
+	// Addresses are the local addresses that receive UDP from clients and peers.
+	Addresses []netip.Addr
+}
+
+// Selection is the result of Select. Closing Engine closes Kernel and Batch.
+type Selection struct {
+	Engine     Engine   // nil: no engine is available
+	Kernel     *Kernel  // nil: nothing is relayed in the kernel
+	Batch      *Batch   // nil: the server reads its sockets itself
+	Interfaces []string // interfaces that Kernel is attached to
+	// Degraded says why the kernel does not relay, not on every interface, or not in the driver.
+	Degraded error
+}
+
+// Size of the kernel's flow table. Each flow has a 32-byte packet counter.
+const (
+	flowsPerAllocation = 4
+	maxKernelFlows     = 1 << 18
+)
+
+// Select opens the best available engines: the kernel engine stacked on the batch engine, or
+// either of them alone.
+func Select(cfg SelectConfig) (Selection, error) {
+	var s Selection
+	if cfg.LoadKernel != nil {
+		s.openKernel(cfg)
+		if cfg.RequireKernel && s.Kernel == nil {
+			return Selection{}, s.Degraded
+		}
+	}
+	var err error
+	if s.Batch, err = NewBatch(BatchConfig{Shards: runtime.NumCPU() / 2, Below: s.Kernel != nil}); err != nil {
+		s.Batch, s.Degraded = nil, errors.Join(s.Degraded, err)
+	}
+	switch {
+	case s.Kernel != nil && s.Batch != nil:
+		s.Engine = NewStack(s.Kernel, s.Batch)
+	case s.Kernel != nil:
+		s.Engine = s.Kernel
+	case s.Batch != nil:
+		s.Engine = s.Batch
+	}
+	return s, nil
+}
+
+func (s *Selection) openKernel(cfg SelectConfig) {
+	k, err := cfg.LoadKernel(min(flowsPerAllocation*cfg.Allocations, maxKernelFlows))
+	if errors.Is(err, os.ErrPermission) {
+		err = errors.New("this process is not permitted to use eBPF")
+	}
+	if err != nil {
+		s.Degraded = err
+		return
+	}
+	if s.Interfaces, s.Degraded = attachByAddress(k, cfg.Addresses); len(s.Interfaces) > 0 {
+		s.Kernel = k
+		return
+	}
+	s.Degraded = errors.Join(s.Degraded, k.Close())
+}
+
+// attachByAddress attaches the kernel engine to the interfaces that have one of the addresses. It
+// returns their names, and the errors of those that failed.
+func attachByAddress(k *Kernel, local []netip.Addr) (attached []string, err error) {
+	all, err := net.Interfaces()
+	if err != nil {
+		return nil, fmt.Errorf("relay: list network interfaces: %w", err)
+	}
+	var errs []error
+	slices.SortStableFunc(all, func(a, b net.Interface) int { return int(a.Flags&net.FlagLoopback) - int(b.Flags&net.FlagLoopback) })
+	for _, i := range all {
+		addrs, err := i.Addrs()
+		if err != nil || !slices.ContainsFunc(addrs, func(a net.Addr) bool {
+			p, err := netip.ParsePrefix(a.String())
+			return err == nil && slices.Contains(local, p.Addr().Unmap())
+		}) {
+			continue
+		}
+		if i.Flags&net.FlagLoopback != 0 && len(attached) > 0 {
+			continue // loopback is used only if there is no other interface
+		}
+		if err := k.Attach(i.Index); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", i.Name, err))
+			if !errors.Is(err, ErrDriver) {
+				continue
+			}
+		}
+		attached = append(attached, i.Name)
+	}
+	return attached, errors.Join(errs...)
+}
