@@ -27,7 +27,7 @@ func (s *Server) handle(ctx context.Context, who wire.Caller, r *wire.Request) *
 	var told *wire.Error
 	if !errors.As(err, &told) {
 		s.parts.Log.Error("request failed", slog.String("op", r.Op.String()), slog.String("request", r.ID), slog.Any("err", err))
-		told = wire.Refuse(wire.StatusInternal, "the KMS failed; its log says more")
+		told = wire.Refuse(wire.StatusInternal, "internal error; see the KMS log")
 	}
 	return wire.Refusal(r.ID, told)
 }
@@ -51,18 +51,18 @@ func allowed(who *wire.Caller, r *wire.Request, host string) error {
 				return wire.Refuse(wire.StatusBadRequest, "userId is missing")
 			}
 			if r.Object.Host != host {
-				return wire.Refuse(wire.StatusForbidden, "ask the KMS that holds it")
+				return wire.Refuse(wire.StatusForbidden, "the object belongs to another domain; send the request to its home KMS")
 			}
 			who.User, who.Domain = r.User, who.Peer
 			return nil
 		}
-		return wire.Refuse(wire.StatusForbidden, "another KMS fetches, no more")
+		return wire.Refuse(wire.StatusForbidden, "a federated KMS has read-only access")
 	}
 	if r.Op == wire.OpWithdrawals {
-		return wire.Refuse(wire.StatusForbidden, "withdrawals are for another KMS")
+		return wire.Refuse(wire.StatusForbidden, "only a federated KMS may request withdrawals")
 	}
 	if r.User != "" {
-		return wire.Refuse(wire.StatusForbidden, "userId is for another KMS")
+		return wire.Refuse(wire.StatusForbidden, "only a federated KMS may set userId")
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 			role = wire.Participant
 		}
 		if !answerable(r) {
-			return wire.Refuse(wire.StatusBadRequest, "authIds: too many for one answer; let them in by several requests")
+			return wire.Refuse(wire.StatusBadRequest, "authIds: too many for one response; split them into several requests")
 		}
 		out.Status = wire.StatusCreated
 		out.Authorizations, err = resources.Authorize(ctx, who, r.Resource, r.AuthIDs, role)
@@ -133,7 +133,7 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 	case wire.OpWithdrawals:
 		out.Withdrawn, out.Last, err = resources.Withdrawals(ctx, who, r.After)
 	default:
-		err = wire.Refuse(wire.StatusBadRequest, "no such request")
+		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}
 	return err
 }

@@ -318,7 +318,7 @@ func TestIdentityDialsIn(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	log.await(t, "line to the relay")
+	log.await(t, "connected to relay")
 	code, out, errs := l.ctl(t, "-identity-socket", filepath.Join(elsewhere, datadir.IdentityAdminSocket), "organisations")
 	claim := claimCode.FindString(out)
 	if claim == "" {

@@ -162,7 +162,7 @@ func TestOperatingAKMS(t *testing.T) {
 
 	olga, otto := l.officer("olga"), l.officer("otto")
 	l.ops(1, "an officer", "officers", "add", "mallory")
-	l.ops(1, "want a name", "officers", "add", "operator", olga)
+	l.ops(1, "want an unused name", "officers", "add", "operator", olga)
 	puppet := l.officer("puppet", olga)
 	resource := space.URI.String()
 	l.ops(1, "an officer", "deletion", "ask", resource)
@@ -181,7 +181,7 @@ func TestOperatingAKMS(t *testing.T) {
 	}
 	l.ops(0, "puppet", "officers")
 	l.ops(0, "", "officers", "remove", "puppet", otto)
-	l.ops(1, "have to stay", "officers", "remove", "otto", olga)
+	l.ops(1, "must remain", "officers", "remove", "otto", olga)
 	if os.Geteuid() == 0 { // as if another had put his socket there
 		if err := os.Chown(l.cmd.Data, 60999, 60999); err != nil {
 			t.Fatal(err)
@@ -261,14 +261,14 @@ func TestKMSRestore(t *testing.T) {
 		}
 	}
 	bring(0, "1 of 3", shares[1])
-	bring(1, "there already", shares[1])
+	bring(1, "already entered", shares[1])
 	_, old, err := seal.NewShares(2, 2) // of a set that opens nothing here, such as from before a re-share
 	if err != nil {
 		t.Fatal(err)
 	}
 	bring(0, "1 of 2", old[0].Text())
 	bring(0, "2 of 3", shares[2])
-	bring(1, "do not open", old[1].Text())
+	bring(1, "do not unwrap", old[1].Text())
 	if err := alice.Ping(t.Context()); !errors.Is(err, wire.Refuse(wire.StatusUnavailable, "")) {
 		t.Errorf("two of three: %v", err)
 	}

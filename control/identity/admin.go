@@ -213,7 +213,7 @@ func (s *Service) removeUser(ctx context.Context, c *caller, account string) err
 			return err
 		}
 		if !c.operator && c.account.id == a.id {
-			return problem.New(http.StatusConflict, "nobody deletes his own account here", "ask another administrator")
+			return problem.New(http.StatusConflict, "you cannot delete your own account", "ask another administrator")
 		}
 		if err := s.signOutAll(tx, a.id, ""); err != nil {
 			return err
@@ -305,12 +305,12 @@ func (s *Service) invite(ctx context.Context, c *caller, organisation, to string
 			return keptCode{}, refuse(e, CauseRight+Cause(" give "+string(role)), forbidden())
 		}
 		if o, err := organisationByMail(tx, domain); errors.Is(err, store.ErrNone) || err == nil && o.domain != organisation {
-			return keptCode{}, bad(errors.New("email: " + domain + " is no mail domain of the organisation: add it first"))
+			return keptCode{}, bad(errors.New("email: " + domain + " is not a mail domain of the organisation: add it first"))
 		} else if err != nil {
 			return keptCode{}, err
 		}
 		if _, err := one(tx, accountByMail, scanAccount, email); err == nil {
-			return keptCode{}, problem.New(http.StatusConflict, "there is an account with this address", "")
+			return keptCode{}, problem.New(http.StatusConflict, "an account with this address already exists", "")
 		} else if !errors.Is(err, store.ErrNone) {
 			return keptCode{}, err
 		}

@@ -26,12 +26,12 @@ func writeJSON(w io.Writer, v any) { _ = json.NewEncoder(w).Encode(v) } // a cli
 func (s *Service) routes() http.Handler {
 	mux := http.NewServeMux()
 	config := huma.DefaultConfig("Sotto identity", "1")
-	config.Info.Description = "Accounts, devices and roles of an organisation. docs/identity.md says how a request reaches the service and how it is proved."
+	config.Info.Description = "Accounts, devices and roles of an organisation. See docs/identity.md for the transport and for request authentication."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath = "", "", ""
 	config.CreateHooks = nil // adds links to the schemas that are not served
-	config.Transformers = []huma.Transformer{problem.Transformer("GET /v1/openapi.json describes what is accepted")}
+	config.Transformers = []huma.Transformer{problem.Transformer("see GET /v1/openapi.json for the request format")}
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
-		"dpop":  {Type: "apiKey", In: "header", Name: "DPoP", Description: "A proof that the sender has the key of his device (RFC 9449)."},
+		"dpop":  {Type: "apiKey", In: "header", Name: "DPoP", Description: "Proof of possession of the device key (RFC 9449)."},
 		"token": {Type: "http", Scheme: "dpop", Description: "The cloud token of a session."},
 	}
 	api := humago.New(mux, config)
@@ -50,13 +50,13 @@ func (s *Service) routes() http.Handler {
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		if err := s.cfg.Store.View(r.Context(), func(tx *store.Tx) error { _, err := organisationOf(tx, s.cfg.Name); return err }); err != nil {
-			http.Error(w, "the database does not answer", http.StatusServiceUnavailable)
+			http.Error(w, "the database is unavailable", http.StatusServiceUnavailable)
 			return
 		}
 		_, _ = w.Write([]byte("ok\n"))
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, "GET /v1/openapi.json describes what there is").Write(w)
+		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, "see GET /v1/openapi.json for the available routes").Write(w)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
@@ -99,13 +99,13 @@ type (
 	}
 	afterNumber struct {
 		After int64 `query:"after" minimum:"0"`
-		Wait  int   `query:"wait" minimum:"0" maximum:"30" doc:"Seconds to wait for news."`
+		Wait  int   `query:"wait" minimum:"0" maximum:"30" doc:"Seconds to wait for a new revocation (long polling)."`
 	}
 	deviceIn struct {
 		Device string `path:"device" maxLength:"64"`
 	}
 	others struct {
-		Others bool `query:"others" doc:"Whether the device that asks stays."`
+		Others bool `query:"others" doc:"Keep the requesting device signed in."`
 	}
 )
 
@@ -124,17 +124,17 @@ func give[T any](v T, err error) (*body[T], error) {
 }
 
 func (s *Service) registerPeople(api huma.API) {
-	huma.Register(api, operation("bootstrap", http.MethodGet, "/v1/bootstrap", "Which organisation an address belongs to", needs{}, 200, 404),
+	huma.Register(api, operation("bootstrap", http.MethodGet, "/v1/bootstrap", "Look up the organisation of an email address", needs{}, 200, 404),
 		func(ctx context.Context, in *byEmail) (*body[*wire.Bootstrap], error) {
 			return give(s.bootstrap(ctx, in.Email))
 		})
-	huma.Register(api, operation("issuer", http.MethodGet, issuer.AboutPath, "Whose signature counts, and what organisations allow", needs{}, 200),
+	huma.Register(api, operation("issuer", http.MethodGet, issuer.AboutPath, "Get the token signing keys and organisation policies", needs{}, 200),
 		func(ctx context.Context, _ *nothing) (*text, error) { return document(s.about(ctx)) })
-	huma.Register(api, operation("revocations", http.MethodGet, issuer.NewsPath, "Which devices were signed out", needs{}, 200),
+	huma.Register(api, operation("revocations", http.MethodGet, issuer.NewsPath, "List device revocations", needs{}, 200),
 		func(ctx context.Context, in *afterNumber) (*text, error) {
 			return document(s.revocations(ctx, in.After, time.Duration(in.Wait)*time.Second))
 		})
-	huma.Register(api, operation("sign-up", http.MethodPost, "/v1/accounts", "Make an account, and sign in", needs{level: proven, secret: true}, 201, 400, 409, 410),
+	huma.Register(api, operation("sign-up", http.MethodPost, "/v1/accounts", "Create an account and sign in", needs{level: proven, secret: true}, 201, 400, 409, 410),
 		func(ctx context.Context, in *body[wire.SignUp]) (*body[*wire.Session], error) {
 			return give(s.signUp(ctx, who(ctx).key, in.Body))
 		})
@@ -142,7 +142,7 @@ func (s *Service) registerPeople(api huma.API) {
 		func(ctx context.Context, in *body[wire.SignIn]) (*body[*wire.Session], error) {
 			return give(s.signIn(ctx, who(ctx).key, in.Body))
 		})
-	huma.Register(api, operation("refresh", http.MethodPost, "/v1/session/refresh", "Get fresh tokens", needs{level: proven, secret: true}, 200, 401),
+	huma.Register(api, operation("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", needs{level: proven, secret: true}, 200, 401),
 		func(ctx context.Context, in *body[wire.Refresh]) (*body[*wire.Session], error) {
 			return give(s.refresh(ctx, who(ctx).key, in.Body.RefreshToken))
 		})
@@ -155,28 +155,28 @@ func (s *Service) registerPeople(api huma.API) {
 		func(ctx context.Context, in *body[wire.PasswordReset]) (*nothing, error) {
 			return nil, s.resetPassword(ctx, in.Body.Email, in.Body.Code, in.Body.NewPassword)
 		})
-	huma.Register(api, operation("me", http.MethodGet, "/v1/me", "Who is signed in", needs{level: signedIn}, 200),
+	huma.Register(api, operation("me", http.MethodGet, "/v1/me", "Get the signed-in user", needs{level: signedIn}, 200),
 		func(ctx context.Context, _ *nothing) (*body[wire.Person], error) {
 			return give(who(ctx).account.person(), nil)
 		})
-	huma.Register(api, operation("rename-me", http.MethodPut, "/v1/me", "Change one's name", needs{level: signedIn}, 200, 400),
+	huma.Register(api, operation("rename-me", http.MethodPut, "/v1/me", "Change your name", needs{level: signedIn}, 200, 400),
 		func(ctx context.Context, in *body[wire.Rename]) (*body[wire.Person], error) {
 			return give(s.rename(ctx, who(ctx), in.Body.Name))
 		})
-	huma.Register(api, operation("change-password", http.MethodPut, "/v1/me/password", "Change one's password", needs{level: signedIn, secret: true}, 204, 400, 403),
+	huma.Register(api, operation("change-password", http.MethodPut, "/v1/me/password", "Change your password", needs{level: signedIn, secret: true}, 204, 400, 403),
 		func(ctx context.Context, in *body[wire.PasswordChange]) (*nothing, error) {
 			return nil, s.changePassword(ctx, who(ctx), in.Body.Password, in.Body.NewPassword)
 		})
-	huma.Register(api, operation("my-devices", http.MethodGet, "/v1/devices", "Where one is signed in", needs{level: signedIn}, 200),
+	huma.Register(api, operation("my-devices", http.MethodGet, "/v1/devices", "List your devices", needs{level: signedIn}, 200),
 		func(ctx context.Context, _ *nothing) (*body[wire.Devices], error) {
 			list, err := s.devices(ctx, who(ctx), who(ctx).account.id)
 			return give(wire.Devices{Devices: list}, err)
 		})
-	huma.Register(api, operation("sign-out-device", http.MethodDelete, "/v1/devices/{device}", "Sign one of one's devices out", needs{level: signedIn}, 204, 404),
+	huma.Register(api, operation("sign-out-device", http.MethodDelete, "/v1/devices/{device}", "Sign out one of your devices", needs{level: signedIn}, 204, 404),
 		func(ctx context.Context, in *deviceIn) (*nothing, error) {
 			return nil, s.signOutOf(ctx, who(ctx), who(ctx).account.id, in.Device, "")
 		})
-	huma.Register(api, operation("sign-out-everywhere", http.MethodDelete, "/v1/devices", "Sign all of one's devices out", needs{level: signedIn}, 204),
+	huma.Register(api, operation("sign-out-everywhere", http.MethodDelete, "/v1/devices", "Sign out all your devices", needs{level: signedIn}, 204),
 		func(ctx context.Context, in *others) (*nothing, error) {
 			c, but := who(ctx), ""
 			if in.Others {
@@ -188,17 +188,17 @@ func (s *Service) registerPeople(api huma.API) {
 
 type (
 	ofOrganisation struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"For operators; others see their own."`
+		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 	}
 	paged struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"For operators; others see their own."`
-		After        string `query:"after" maxLength:"254" doc:"Address of the last one seen."`
-		Search       string `query:"search" maxLength:"100" doc:"Part of a name or address."`
+		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
+		After        string `query:"after" maxLength:"254" doc:"Email address of the last account on the previous page."`
+		Search       string `query:"search" maxLength:"100" doc:"Substring of a name or email address."`
 		Limit        int    `query:"limit" minimum:"1" maximum:"500" default:"100"`
 	}
 	rows struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"For operators; others see their own."`
-		After        int64  `query:"after" minimum:"0" doc:"Number of the last one seen."`
+		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
+		After        int64  `query:"after" minimum:"0" doc:"Number of the last record on the previous page."`
 		Limit        int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	}
 	domainIn struct {
@@ -228,7 +228,7 @@ type (
 		Body   wire.OrganisationChange
 	}
 	makeInvitation struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"For operators; others see their own."`
+		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
 		Key          string `header:"Idempotency-Key" maxLength:"64"`
 		Body         wire.Invite
 	}
@@ -247,42 +247,42 @@ type (
 
 func (s *Service) registerAdministration(api huma.API) {
 	all := needs{level: administers}
-	huma.Register(api, operation("list-organisations", http.MethodGet, "/v1/organisations", "The organisations that one may see", all, 200),
+	huma.Register(api, operation("list-organisations", http.MethodGet, "/v1/organisations", "List the organisations visible to you", all, 200),
 		func(ctx context.Context, _ *nothing) (*body[wire.Organisations], error) {
 			list, err := s.organisations(ctx, who(ctx))
 			return give(wire.Organisations{Organisations: list}, err)
 		})
-	huma.Register(api, operation("create-organisation", http.MethodPost, "/v1/organisations", "Make an organisation", needs{level: administers, right: policy.Organisations, secret: true}, 201, 400, 409),
+	huma.Register(api, operation("create-organisation", http.MethodPost, "/v1/organisations", "Create an organisation", needs{level: administers, right: policy.Organisations, secret: true}, 201, 400, 409),
 		func(ctx context.Context, in *makeOrganisation) (*body[wire.Organisation], error) {
 			o := wire.Organisation{Domain: in.Body.Domain, Name: in.Body.Name, MailDomains: in.Body.MailDomains}
 			return give(s.createOrganisation(ctx, who(ctx), o, in.Key))
 		})
-	huma.Register(api, operation("get-organisation", http.MethodGet, "/v1/organisations/{domain}", "One organisation", all, 200, 404),
+	huma.Register(api, operation("get-organisation", http.MethodGet, "/v1/organisations/{domain}", "Get an organisation", all, 200, 404),
 		func(ctx context.Context, in *domainIn) (*body[wire.Organisation], error) {
 			return give(s.organisation(ctx, who(ctx), in.Domain))
 		})
-	huma.Register(api, operation("change-organisation", http.MethodPut, "/v1/organisations/{domain}", "Change an organisation", needs{level: administers, right: policy.Settings}, 200, 400, 404, 409),
+	huma.Register(api, operation("change-organisation", http.MethodPut, "/v1/organisations/{domain}", "Update an organisation", needs{level: administers, right: policy.Settings}, 200, 400, 404, 409),
 		func(ctx context.Context, in *organisationChange) (*body[wire.Organisation], error) {
 			return give(s.setOrganisation(ctx, who(ctx), in.Domain, in.Body.Name, in.Body.MailDomains))
 		})
-	huma.Register(api, operation("get-policy", http.MethodGet, "/v1/policies/{domain}", "What an organisation allows", all, 200, 404),
+	huma.Register(api, operation("get-policy", http.MethodGet, "/v1/policies/{domain}", "Get an organisation's policy", all, 200, 404),
 		func(ctx context.Context, in *domainIn) (*body[policy.Policy], error) {
 			return give(s.policy(ctx, who(ctx), in.Domain))
 		})
-	huma.Register(api, operation("change-policy", http.MethodPut, "/v1/policies/{domain}", "Change what an organisation allows", needs{level: administers, right: policy.Settings}, 200, 400, 404),
+	huma.Register(api, operation("change-policy", http.MethodPut, "/v1/policies/{domain}", "Update an organisation's policy", needs{level: administers, right: policy.Settings}, 200, 400, 404),
 		func(ctx context.Context, in *policyIn) (*body[policy.Policy], error) {
 			return give(in.Body, s.setPolicy(ctx, who(ctx), in.Domain, in.Body))
 		})
-	huma.Register(api, operation("list-users", http.MethodGet, "/v1/users", "Accounts in order of their addresses", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
+	huma.Register(api, operation("list-users", http.MethodGet, "/v1/users", "List accounts, ordered by email address", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *paged) (*body[wire.Users], error) {
 			list, err := s.users(ctx, who(ctx), in.Organisation, in.After, in.Search, in.Limit)
 			return give(wire.Users{Users: list}, err)
 		})
-	huma.Register(api, operation("get-user", http.MethodGet, "/v1/users/{user}", "One account", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
+	huma.Register(api, operation("get-user", http.MethodGet, "/v1/users/{user}", "Get an account", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *userIn) (*body[wire.User], error) {
 			return give(s.user(ctx, who(ctx), in.User))
 		})
-	huma.Register(api, operation("change-user", http.MethodPut, "/v1/users/{user}", "Change name, roles or state of an account", needs{level: administers, right: policy.SeeAccounts}, 200, 400, 404),
+	huma.Register(api, operation("change-user", http.MethodPut, "/v1/users/{user}", "Update the name, roles or state of an account", needs{level: administers, right: policy.SeeAccounts}, 200, 400, 404),
 		func(ctx context.Context, in *userChange) (*body[wire.User], error) {
 			return give(s.setUser(ctx, who(ctx), in.User, in.Body))
 		})
@@ -290,46 +290,46 @@ func (s *Service) registerAdministration(api huma.API) {
 		func(ctx context.Context, in *userIn) (*nothing, error) {
 			return nil, s.removeUser(ctx, who(ctx), in.User)
 		})
-	huma.Register(api, operation("reset-user", http.MethodPost, "/v1/users/{user}/reset", "Make a code to set a new password with", needs{level: administers, right: policy.Accounts, secret: true}, 201, 404),
+	huma.Register(api, operation("reset-user", http.MethodPost, "/v1/users/{user}/reset", "Create a password reset code", needs{level: administers, right: policy.Accounts, secret: true}, 201, 404),
 		func(ctx context.Context, in *makeReset) (*body[wire.Reset], error) {
 			return give(s.resetUser(ctx, who(ctx), in.User, in.Key))
 		})
-	huma.Register(api, operation("list-user-devices", http.MethodGet, "/v1/users/{user}/devices", "Where a user is signed in", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
+	huma.Register(api, operation("list-user-devices", http.MethodGet, "/v1/users/{user}/devices", "List a user's devices", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *userIn) (*body[wire.Devices], error) {
 			list, err := s.devices(ctx, who(ctx), in.User)
 			return give(wire.Devices{Devices: list}, err)
 		})
-	huma.Register(api, operation("sign-out-user", http.MethodDelete, "/v1/users/{user}/devices", "Sign a user out everywhere", needs{level: administers, right: policy.ShutOut}, 204, 404),
+	huma.Register(api, operation("sign-out-user", http.MethodDelete, "/v1/users/{user}/devices", "Sign out all of a user's devices", needs{level: administers, right: policy.ShutOut}, 204, 404),
 		func(ctx context.Context, in *userIn) (*nothing, error) {
 			return nil, s.signOutOf(ctx, who(ctx), in.User, "", "")
 		})
-	huma.Register(api, operation("sign-out-user-device", http.MethodDelete, "/v1/users/{user}/devices/{device}", "Sign a lost device out", needs{level: administers, right: policy.ShutOut}, 204, 404),
+	huma.Register(api, operation("sign-out-user-device", http.MethodDelete, "/v1/users/{user}/devices/{device}", "Sign out one of a user's devices", needs{level: administers, right: policy.ShutOut}, 204, 404),
 		func(ctx context.Context, in *userDevice) (*nothing, error) {
 			return nil, s.signOutOf(ctx, who(ctx), in.User, in.Device, "")
 		})
-	huma.Register(api, operation("list-invitations", http.MethodGet, "/v1/invitations", "Who was invited and has no account yet", needs{level: administers, right: policy.Accounts}, 200, 404),
+	huma.Register(api, operation("list-invitations", http.MethodGet, "/v1/invitations", "List pending invitations", needs{level: administers, right: policy.Accounts}, 200, 404),
 		func(ctx context.Context, in *ofOrganisation) (*body[wire.Invitations], error) {
 			list, err := s.invitations(ctx, who(ctx), in.Organisation)
 			return give(wire.Invitations{Invitations: list}, err)
 		})
-	huma.Register(api, operation("invite", http.MethodPost, "/v1/invitations", "Let somebody make an account", needs{level: administers, right: policy.Accounts, secret: true}, 201, 400, 404, 409),
+	huma.Register(api, operation("invite", http.MethodPost, "/v1/invitations", "Create an invitation", needs{level: administers, right: policy.Accounts, secret: true}, 201, 400, 404, 409),
 		func(ctx context.Context, in *makeInvitation) (*body[wire.Invitation], error) {
 			return give(s.invite(ctx, who(ctx), in.Organisation, in.Body.Email, in.Body.Roles, in.Key))
 		})
-	huma.Register(api, operation("uninvite", http.MethodDelete, "/v1/invitations/{invitation}", "Take an invitation back", needs{level: administers, right: policy.Accounts}, 204, 404),
+	huma.Register(api, operation("uninvite", http.MethodDelete, "/v1/invitations/{invitation}", "Revoke an invitation", needs{level: administers, right: policy.Accounts}, 204, 404),
 		func(ctx context.Context, in *invitationIn) (*nothing, error) {
 			return nil, s.uninvite(ctx, who(ctx), in.Invitation)
 		})
-	huma.Register(api, operation("list-signing-keys", http.MethodGet, "/v1/signing-keys", "Since when keys sign tokens", needs{level: administers, right: policy.Organisations}, 200),
+	huma.Register(api, operation("list-signing-keys", http.MethodGet, "/v1/signing-keys", "List the token signing keys", needs{level: administers, right: policy.Organisations}, 200),
 		func(ctx context.Context, _ *nothing) (*body[wire.SigningKeys], error) {
 			list, err := s.signingKeys(ctx)
 			return give(wire.SigningKeys{Keys: list}, err)
 		})
-	huma.Register(api, operation("change-signing-key", http.MethodPost, "/v1/signing-keys", "Make the next key that signs tokens", needs{level: administers, right: policy.Organisations}, 201, 409),
+	huma.Register(api, operation("change-signing-key", http.MethodPost, "/v1/signing-keys", "Rotate the token signing key", needs{level: administers, right: policy.Organisations}, 201, 409),
 		func(ctx context.Context, in *makeSigningKey) (*body[wire.SigningKey], error) {
 			return give(s.changeSigner(ctx, who(ctx), in.Body.AtOnce, in.Key))
 		})
-	huma.Register(api, operation("audit", http.MethodGet, "/v1/audit", "What was done and refused, the oldest first", needs{level: administers, right: policy.Audit}, 200, 404),
+	huma.Register(api, operation("audit", http.MethodGet, "/v1/audit", "List audit records, oldest first", needs{level: administers, right: policy.Audit}, 200, 404),
 		func(ctx context.Context, in *rows) (*body[wire.Records], error) {
 			list, err := s.audit(ctx, who(ctx), in.Organisation, in.After, in.Limit)
 			return give(wire.Records{Rows: list}, err)

@@ -76,7 +76,7 @@ const needsKey = "needs" // in an operation's Metadata
 
 // strange is what every stranger is told.
 func strange() *problem.Problem {
-	return problem.New(http.StatusUnauthorized, "not signed in, or not any more", "refresh the session, or sign in")
+	return problem.New(http.StatusUnauthorized, "not signed in, or the session has ended", "refresh the session, or sign in")
 }
 
 // authenticate is the middleware before all operations.
@@ -109,7 +109,7 @@ func (s *Service) identify(ctx huma.Context, want needs) (*caller, error) {
 	body, open := ctx.Context().Value(bodyKey{}).([]byte)
 	switch operator, _ := ctx.Context().Value(operatorKey{}).(bool); {
 	case open && want.secret:
-		return nil, s.answer(ctx.Context(), refuse(e, CauseOpenWay, problem.New(http.StatusForbidden, "this has secrets that nobody on the way may see", "use the sealed way of docs/identity.md")))
+		return nil, s.answer(ctx.Context(), refuse(e, CauseOpenWay, problem.New(http.StatusForbidden, "this operation carries secrets and requires the secure channel", "send it through the secure channel; see docs/identity.md")))
 	case want.level == anybody:
 		return &caller{}, nil
 	case want.level == administers && operator && shown == "":
@@ -182,7 +182,7 @@ func (s *Service) unproven(ctx context.Context, e entry, err error) error {
 	cause := CauseProof
 	switch {
 	case errors.Is(err, dpop.ErrNonce):
-		return problem.Coded(http.StatusUnauthorized, wire.CodeNonce, "the proof is of another time", "make it again with the nonce in the header "+dpop.NonceHeader)
+		return problem.Coded(http.StatusUnauthorized, wire.CodeNonce, "the DPoP proof's timestamp or nonce is not current", "retry with a proof that contains the nonce from the header "+dpop.NonceHeader)
 	case errors.Is(err, dpop.ErrBusy):
 		return busy()
 	case errors.Is(err, dpop.ErrSignature):

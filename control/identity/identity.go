@@ -1,15 +1,21 @@
-// Package identity knows who the people of an organisation are: accounts, devices, roles. It signs them in and makes the tokens that a
-// key service and an appliance take (docs/identity.md).
+// Package identity implements the identity service: the accounts, devices and roles of
+// organisations. It signs users in and issues the tokens that a KMS and an appliance accept
+// (docs/identity.md).
 //
-// It owns its tables and the keys that sign tokens. It promises:
-//   - a token goes to whoever proved to be the account's owner, for the key of one device, and nobody else can use it;
-//   - an unknown address, a wrong password and a closed or locked account are the same to a stranger: the answer and the work for it;
-//   - whoever is signed out is refused by this service from then on, and by all who follow it as soon as they hear (internal/issuer);
-//   - a refresh token that comes a second time signs its device out;
-//   - nothing is changed without its row in the audit, in the same transaction, and no refusal is told before its row is written;
-//   - no password, code or token is in the database.
+// A Service is an http.Handler, independent of the transport. It owns its tables and the token
+// signing keys, and knows nothing of KMS keys, meetings or messages.
 //
-// It is an http.Handler and does not know how requests come to it. It knows nothing of keys, meetings or messages.
+// Guarantees:
+//   - A token is issued only to the authenticated owner of an account, and is bound to one device
+//     key.
+//   - An unknown address, a wrong password and a disabled or locked account get the same response
+//     and cost the same work.
+//   - A signed-out device is rejected by this service at once, and by relying services as soon as
+//     they receive the revocation (internal/issuer).
+//   - Reusing a refresh token signs its device out.
+//   - Every change is audited in the same transaction, and a denial is audited before it is
+//     returned.
+//   - The database holds no password, code or token in the clear.
 package identity
 
 import (
@@ -87,7 +93,7 @@ type Service struct {
 // Open opens a service, and makes its first organisation if there is none.
 func Open(ctx context.Context, cfg Config) (*Service, error) {
 	if !validDomain(cfg.Name) || cfg.Store == nil || cfg.Seed == (token.Seed{}) {
-		return nil, errors.New("identity: a name, which is a domain in lower case, a store and a seed are needed")
+		return nil, errors.New("identity: Config.Name (a lower-case domain name), Config.Store and Config.Seed are required")
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -147,7 +153,7 @@ func (s *Service) Open() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 		if err != nil {
-			problem.New(http.StatusRequestEntityTooLarge, "the body is too long, or did not come whole", "").Write(w)
+			problem.New(http.StatusRequestEntityTooLarge, "the request body is too large or incomplete", "").Write(w)
 			return
 		}
 		r = r.WithContext(context.WithValue(r.Context(), bodyKey{}, body))
@@ -240,7 +246,7 @@ func (s *Service) keep(ctx context.Context) error {
 			return nil
 		}
 		if err := s.Tidy(ctx); err != nil && ctx.Err() == nil {
-			s.cfg.Log.Warn("identity: housekeeping", "err", err)
+			s.cfg.Log.Warn("identity: housekeeping failed", "err", err)
 		}
 	}
 }
@@ -322,7 +328,7 @@ func (s *Service) retireOne(tx *store.Tx, a accountRow) error {
 func policyOf(text string) (policy.Policy, error) {
 	p := policy.Default()
 	if err := unmarshal(text, &p); err != nil {
-		return p, fmt.Errorf("identity: a kept policy: %w", err)
+		return p, fmt.Errorf("identity: decode stored policy: %w", err)
 	}
 	return p, nil
 }

@@ -105,7 +105,7 @@ func (s *Service) answer(ctx context.Context, err error) error {
 	case errors.Is(err, store.ErrReused):
 		return problem.New(409, "the Idempotency-Key was used for another request", "")
 	case ctx.Err() != nil:
-		return problem.New(503, "the request was given up", "")
+		return problem.New(503, "the request was cancelled or timed out", "")
 	}
 	s.cfg.Log.Error("identity: request failed", "err", err)
 	return busy()

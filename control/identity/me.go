@@ -44,7 +44,7 @@ func (s *Service) changePassword(ctx context.Context, c *caller, has, wants stri
 	} else if err != nil {
 		return s.answer(ctx, err)
 	}
-	wrong := problem.Coded(http.StatusForbidden, wire.CodePassword, "the present password is wrong", "")
+	wrong := problem.Coded(http.StatusForbidden, wire.CodePassword, "the current password is wrong", "")
 	if !s.tries.settle("change "+c.account.id, proved) {
 		return s.answer(ctx, refuse(e, CauseLocked, wrong))
 	} else if !proved {

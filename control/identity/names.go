@@ -20,7 +20,7 @@ func validDomain(s string) bool { return len(s) <= 253 && domainName.MatchString
 
 var (
 	errAddress = errors.New("email: want an address such as alice@example.org")
-	errName    = errors.New("want 1 to 64 characters without line ends and other control characters")
+	errName    = errors.New("want 1 to 64 characters, without line breaks or other control characters")
 )
 
 // address returns a mail address as it is kept, and its domain. Two that differ in case are one: there is no mail server that minds.

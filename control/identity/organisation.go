@@ -36,7 +36,7 @@ func (s *Service) setMail(tx *store.Tx, organisation string, domains []string) e
 	}
 	for _, d := range domains {
 		if d != anyDomain && !validDomain(d) {
-			return bad(errors.New("mailDomains: " + d + " is no domain in lower case"))
+			return bad(errors.New("mailDomains: " + d + " is not a lower-case domain name"))
 		}
 		var other string
 		if err := tx.One(getMail, []any{d}, &other); err == nil {
@@ -132,7 +132,7 @@ func (s *Service) createOrganisation(ctx context.Context, c *caller, o wire.Orga
 			return struct{}{}, err
 		}
 		if _, err := organisationOf(tx, o.Domain); err == nil {
-			return struct{}{}, problem.New(http.StatusConflict, "there is an organisation with this domain", "")
+			return struct{}{}, problem.New(http.StatusConflict, "an organisation with this domain already exists", "")
 		} else if !errors.Is(err, store.ErrNone) {
 			return struct{}{}, err
 		}

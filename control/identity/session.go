@@ -22,11 +22,11 @@ const mostDevices = 50
 
 // signInFailed is what everybody hears whose sign-in fails, whatever the cause.
 func signInFailed() *problem.Problem {
-	return problem.Coded(http.StatusUnauthorized, wire.CodeSignIn, "the address or the password is wrong", "after several tries wait some minutes; an administrator can let you set a new password")
+	return problem.Coded(http.StatusUnauthorized, wire.CodeSignIn, "wrong email address or password", "after several failed attempts, wait a few minutes; an administrator can give you a password reset code")
 }
 
 func busy() *problem.Problem {
-	return problem.Coded(http.StatusServiceUnavailable, "busy", "the identity service cannot do that now", "try again in a moment")
+	return problem.Coded(http.StatusServiceUnavailable, "busy", "the identity service is temporarily unavailable", "try again in a moment")
 }
 
 // signIn opens a session for a device. For every address it asks the same questions and hashes one password.

@@ -119,7 +119,7 @@ func (s *Service) changeSigner(ctx context.Context, c *caller, atOnce bool, idem
 		if atOnce {
 			next.signs, next.ended, reason = store.Micros(now), store.Micros(now), "at once"
 		} else if last.signs > store.Micros(now) {
-			return out, problem.New(http.StatusConflict, "the next key is announced already, and signs from "+store.Time(last.signs).Format(time.RFC3339), "")
+			return out, problem.New(http.StatusConflict, "the next signing key is already published and becomes active at "+store.Time(last.signs).Format(time.RFC3339), "")
 		}
 		if _, err := tx.Exec(addSigner, next.number, next.salt, next.signs, next.ended); err != nil {
 			return out, err

@@ -45,7 +45,7 @@ func (s *Service) bootstrap(ctx context.Context, email string) (*wire.Bootstrap,
 }
 
 func codeSpent() *problem.Problem {
-	return problem.Coded(http.StatusGone, wire.CodeSpent, "the code is not known, was used, or is too old", "ask an administrator of your organisation for a new one")
+	return problem.Coded(http.StatusGone, wire.CodeSpent, "the code is unknown, already used or expired", "ask an administrator of your organisation for a new one")
 }
 
 func weak(err error) *problem.Problem {
@@ -140,7 +140,7 @@ func (s *Service) signUp(ctx context.Context, key token.ProofKey, in wire.SignUp
 			return err
 		}
 		if _, err := one(tx, accountByMail, scanAccount, email); err == nil {
-			return problem.New(http.StatusConflict, "there is an account with this address", "sign in; an administrator can let you set a new password")
+			return problem.New(http.StatusConflict, "an account with this address already exists", "sign in, or ask an administrator for a password reset code")
 		} else if !errors.Is(err, store.ErrNone) {
 			return err
 		}

@@ -1,10 +1,16 @@
-// Package abroad fetches what KMSes of other domains hold, for the users of this one (docs/kms-protocol.md §5): a client never talks to a
-// foreign KMS.
+// Package abroad implements KMS federation: it fetches keys and resources from the home KMS of
+// another domain on behalf of local users, so that a client talks only to its own KMS
+// (docs/kms-protocol.md §5).
 //
-// It owns copies of keys that were fetched a moment ago. It promises that each user gets what the holder has given for him, and nothing that
-// it gave for somebody else; that a copy is good for some minutes at most, and void as soon as the holder says that somebody has lost the
-// resource; that what was under way meanwhile is not kept; that a holder passes off no key as another's; and that nothing goes out without its
-// row in the audit of this KMS, besides the holder's. Who may have a key is the holder's to say. How one reaches it is not known here.
+// The home KMS decides on access; the caller supplies the connection to it. Fetched keys are cached
+// briefly.
+//
+// Guarantees:
+//   - A user receives only keys that the home KMS released for that user.
+//   - A cached key expires within minutes, and is dropped as soon as the home KMS reports a
+//     revocation on its resource. A fetch in flight at that moment is not cached.
+//   - A home KMS cannot pass off a key as another domain's.
+//   - Every release is recorded in this KMS's audit log, as well as in the home KMS's.
 package abroad
 
 import (
@@ -49,7 +55,7 @@ type Config struct {
 const longest = 5 * time.Minute
 
 // errOther is an answer about something else than was asked for: a holder speaks for what it holds, and passes no key off as another's.
-var errOther = errors.New("abroad: an answer to another question")
+var errOther = errors.New("abroad: response does not match the request")
 
 // Abroad is what others hold. All methods may be called from any goroutine.
 type Abroad struct {
@@ -73,7 +79,7 @@ type peer struct {
 // New returns what is held by the holders of the configuration.
 func New(cfg Config) (*Abroad, error) {
 	if cfg.Journal == nil {
-		return nil, errors.New("abroad: a journal is needed")
+		return nil, errors.New("abroad: Config.Journal is required")
 	}
 	if cfg.Life <= 0 || cfg.Life > longest {
 		cfg.Life = longest
@@ -183,9 +189,9 @@ func (a *Abroad) peer(ctx context.Context, who wire.Caller, uri wire.URI) (*peer
 	p := a.peers[uri.Host]
 	switch {
 	case who.Service != "":
-		return nil, a.deny(ctx, who, uri, "a service fetches what its own organisation holds", wire.Refuse(wire.StatusForbidden, "not authorised, or not there"))
+		return nil, a.deny(ctx, who, uri, "a service fetches what its own organisation holds", wire.Refuse(wire.StatusForbidden, "not authorised, or not found"))
 	case p == nil:
-		return nil, a.deny(ctx, who, uri, "no way to that KMS is known", wire.Refuse(wire.StatusForbidden, "this KMS knows no way to that of "+uri.Host))
+		return nil, a.deny(ctx, who, uri, "no way to that KMS is known", wire.Refuse(wire.StatusForbidden, "no federated KMS is configured for "+uri.Host))
 	}
 	return p, nil
 }
@@ -204,10 +210,10 @@ func (a *Abroad) refused(ctx context.Context, who wire.Caller, p *peer, uri wire
 		return ctx.Err()
 	}
 	if errors.Is(err, wire.Refuse(wire.StatusForbidden, "")) {
-		return a.deny(ctx, who, uri, "refused by "+p.domain, wire.Refuse(wire.StatusForbidden, "not authorised, or not there"))
+		return a.deny(ctx, who, uri, "refused by "+p.domain, wire.Refuse(wire.StatusForbidden, "not authorised, or not found"))
 	}
-	a.cfg.Log.Warn("a KMS of another domain does not answer", slog.String("domain", p.domain), slog.Any("err", err))
-	return wire.Refuse(wire.StatusUnavailable, "the KMS of "+p.domain+" does not answer; try again")
+	a.cfg.Log.Warn("federated KMS unavailable", slog.String("domain", p.domain), slog.Any("err", err))
+	return wire.Refuse(wire.StatusUnavailable, "the KMS of "+p.domain+" is unavailable; try again")
 }
 
 // listen has the peer listened to for as long as copies of its keys may be there, and says whether what it takes away from now on is heard.
@@ -241,13 +247,13 @@ func (a *Abroad) hear(ctx context.Context, p *peer) error {
 			a.copies.Drop(resource)
 		}
 		if err == nil && last < max(1, after) {
-			err = fmt.Errorf("abroad: number %d after %d", last, after)
+			err = fmt.Errorf("abroad: invalid revocation cursor %d after %d", last, after)
 		}
 		if err != nil {
 			if ctx.Err() != nil {
 				return nil
 			}
-			a.cfg.Log.Warn("withdrawals are not heard", slog.String("domain", p.domain), slog.Any("err", err))
+			a.cfg.Log.Warn("failed to poll revocations from federated KMS", slog.String("domain", p.domain), slog.Any("err", err))
 			if !again.Wait(ctx, time.Since(begin)) {
 				return nil
 			}

@@ -1,13 +1,18 @@
-// Package audit is the record of who got which key, and of every change of who may. It is written in the transaction of what it
-// records: a release whose row is not on the disk has not happened.
+// Package audit implements the KMS's tamper-evident audit log of key releases and access changes.
 //
-// It owns the rows, one chain for each organisation and one, named "", of the KMS itself; their way to the organisation's syslog (Sink); and a
-// file for rows of the time in which the database is away (Spool). Each row has the SHA-256 of the one before, and the head of a
-// chain a MAC under a key that is not in the database in the clear, so that Verify finds what was changed, deleted, put elsewhere or
-// cut off. What it cannot find by itself is the whole database put back to an earlier day: an Anchor, a head that was noted or
-// received over syslog, shows that, too.
+// There is one hash chain per organisation and one, named "", for the KMS itself. Sink forwards
+// records to the organisation's syslog; Spool holds them in a file while the database is
+// unavailable. The log contains no content or keys, but it does contain user IDs and is as
+// confidential as a member list.
 //
-// It decides nothing and holds no content and no keys; ids of users are in it, so it is as confidential as a list of members.
+// Guarantees:
+//   - A record is written in the transaction that it describes: no key is released before its
+//     record is durable.
+//   - Each record includes the SHA-256 of its predecessor, and the chain head has a MAC under a key
+//     that is stored only wrapped, so Verify detects modified, deleted, reordered and truncated
+//     records.
+//   - A rollback of the whole database is detected only with an Anchor: a chain head that was noted
+//     or received over syslog.
 package audit
 
 import (
@@ -77,7 +82,7 @@ type Row struct {
 }
 
 // ErrTooLong is the error of an entry with a text that is too long.
-var ErrTooLong = errors.New("audit: a text of an entry is too long")
+var ErrTooLong = errors.New("audit: entry field too long")
 
 // maxText bounds each text of an entry.
 const maxText = 1024

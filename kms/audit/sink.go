@@ -107,7 +107,7 @@ func (s *Sink) Ready() error {
 		return nil
 	}
 	if d := s.cfg.Now().Sub(s.since); d >= s.cfg.Patience {
-		return fmt.Errorf("audit: syslog at %s has had nothing for %v: %w", s.cfg.Address, d.Round(time.Second), s.err)
+		return fmt.Errorf("audit: no records delivered to syslog at %s for %v: %w", s.cfg.Address, d.Round(time.Second), s.err)
 	}
 	return nil
 }
@@ -134,10 +134,10 @@ func (s *Sink) note(err error) {
 	defer s.mu.Unlock()
 	switch {
 	case err == nil && !s.since.IsZero():
-		s.cfg.Log.Info("audit: syslog reached again", "address", s.cfg.Address, "after", s.cfg.Now().Sub(s.since))
+		s.cfg.Log.Info("audit: syslog delivery resumed", "address", s.cfg.Address, "after", s.cfg.Now().Sub(s.since))
 		s.since = time.Time{}
 	case err != nil && s.since.IsZero():
-		s.cfg.Log.Warn("audit: syslog not reached; rows wait in the database", "address", s.cfg.Address, "err", err)
+		s.cfg.Log.Warn("audit: syslog unreachable; records are queued in the database", "address", s.cfg.Address, "err", err)
 		s.since = s.cfg.Now()
 	}
 	s.err = err
@@ -155,7 +155,7 @@ func (s *Sink) connection(ctx context.Context, tick *time.Ticker) error {
 	watch.Go("audit sink, reading", func(context.Context) error {
 		_, err := conn.Read(make([]byte, 1)) // a receiver says nothing; that it has gone is read here
 		if err == nil {
-			err = errors.New("audit: the receiver speaks, which syslog does not")
+			err = errors.New("audit: unexpected data from the syslog receiver")
 		}
 		gone <- err
 		return nil

@@ -20,7 +20,7 @@ import (
 
 // Errors of a Spool.
 var (
-	ErrSpoolFull    = errors.New("audit: the spool is full: nothing is released until the database is back")
+	ErrSpoolFull    = errors.New("audit: the spool is full: no keys are released until the database is available")
 	ErrSpoolDamaged = errors.New("audit: the spool is damaged")
 )
 

@@ -77,10 +77,10 @@ func (l *Log) verify(tx *store.Tx, org string, anchors []Anchor) (Report, error)
 			}
 			// Behind a gap the row before is not known: that it follows the gap has been said.
 			if want := r.hash(prev); (r.Seq == at+1) && want != r.Hash {
-				bad(r.Seq, "changed, or in another's place")
+				bad(r.Seq, "modified or reordered")
 			}
 			if a, ok := known[r.Seq]; ok && a.Hash != r.Hash {
-				bad(r.Seq, "not the row that is known from elsewhere")
+				bad(r.Seq, "hash does not match the anchor")
 			}
 			delete(known, r.Seq)
 			at, prev = r.Seq, r.Hash[:]
@@ -91,7 +91,7 @@ func (l *Log) verify(tx *store.Tx, org string, anchors []Anchor) (Report, error)
 		}
 	}
 	for seq := range known {
-		bad(seq, "known from elsewhere, and not there")
+		bad(seq, "missing, but named by an anchor")
 	}
 	err := l.verifyHead(tx, &out, at, prev, bad)
 	return out, err
@@ -104,16 +104,16 @@ func (l *Log) verifyHead(tx *store.Tx, out *Report, at int64, last []byte, bad f
 	switch err := tx.One(getHead, []any{out.Org}, &seq, &hash, &mac, &box.KEK, &box.Bytes); {
 	case errors.Is(err, store.ErrNone):
 		if at > 0 {
-			bad(at, "the head of the chain is gone")
+			bad(at, "the chain head is missing")
 		}
 		return nil
 	case err != nil:
 		return err
 	}
 	if seq > at {
-		bad(at+1, "missing, up to the head, %d", seq)
+		bad(at+1, "missing, up to the chain head at %d", seq)
 	} else if seq < at || !bytes.Equal(hash, last) {
-		bad(seq, "the head is that of another chain, or of an earlier day")
+		bad(seq, "the chain head is outdated or belongs to another chain")
 	}
 	out.Head.Seq = seq
 	copy(out.Head.Hash[:], hash)
@@ -122,7 +122,7 @@ func (l *Log) verifyHead(tx *store.Tx, out *Report, at int64, last []byte, bad f
 		return err
 	}
 	if sent > seq {
-		bad(seq+1, "missing: syslog has had rows up to %d", sent)
+		bad(seq+1, "missing: rows up to %d were sent to syslog", sent)
 	}
 	key, err := l.open(tx, out.Org, box)
 	switch {
@@ -130,13 +130,13 @@ func (l *Log) verifyHead(tx *store.Tx, out *Report, at int64, last []byte, bad f
 		out.Sealed = true
 		return nil
 	case errors.Is(err, store.ErrNone) || errors.Is(err, seal.ErrDamaged):
-		bad(seq, "the key of the head is gone or changed")
+		bad(seq, "the MAC key of the chain head is missing or modified")
 		return nil
 	case err != nil:
 		return err
 	}
 	if !hmac.Equal(mac, headMAC(key, out.Org, seq, hash)) {
-		bad(seq, "the head was not written by this KMS")
+		bad(seq, "invalid MAC: the chain head was not written by this KMS")
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (l *Log) VerifyAll(ctx context.Context, s *store.Store) ([]Report, error) {
 		was, err := store.All(tx, begun, []any{eventBegin}, text)
 		for _, org := range was {
 			if !there[org] {
-				out = append(out, Report{Org: org, Problems: []Problem{{1, "the whole chain is gone"}}})
+				out = append(out, Report{Org: org, Problems: []Problem{{1, "the whole chain is missing"}}})
 			}
 		}
 		return err

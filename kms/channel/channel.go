@@ -1,13 +1,18 @@
-// Package channel is the secure channel between a client and a KMS, through a relay that neither trusts (docs/kms-protocol.md §3).
+// Package channel implements the cryptography of the secure channel between a client and a KMS or
+// identity service, through an untrusted relay (docs/kms-protocol.md §3): frames, server
+// identities, the handshake and message encryption.
 //
-// It owns the frames, the identity of a KMS, the handshake and the sealing of texts. It promises that a client ends up talking to
-// the KMS that is certified for its mail domain or to nobody; that who has recorded everything and steals the static keys later opens
-// nothing; that both hold for an attacker with a quantum computer under the hybrid suite (later theft and recording, not forged
-// certificates); that texts arrive once, in order, in the direction in which they were sent, or not at all; and that its keys cannot
-// be printed. It overwrites the keys it holds when they are done with; the private halves and key schedules inside the standard
-// library it can only let go.
+// A client calls Trust.Verify and Open; a server calls Accept. The package does no I/O and reads no
+// clock. It does not authenticate the client, which does so inside the channel by signing
+// Session.Binding.
 //
-// It carries no texts, keeps no time but what it is handed, and does not know who the client is: that is said inside, over Binding.
+// Guarantees:
+//   - A client establishes a session only with a server certified for its mail domain.
+//   - Forward secrecy: stealing the static keys does not decrypt recorded traffic.
+//   - With the hybrid suite, both hold against a quantum attacker, unless it forges certificates.
+//   - Messages arrive once, in order and in their own direction, or not at all.
+//   - Keys cannot be printed and are zeroized after use, except for private keys and key schedules
+//     inside the standard library, which can only be released.
 package channel
 
 import (
@@ -21,16 +26,16 @@ import (
 // Errors that callers match.
 var (
 	ErrMalformed = errors.New("channel: malformed frame")
-	ErrUntrusted = errors.New("channel: the identity is not certified by anybody trusted")
-	ErrDomain    = errors.New("channel: the identity is of another domain")
-	ErrStale     = errors.New("channel: the identity is out of date")
-	ErrIdentity  = errors.New("channel: opened to an identity that is not held here")
-	ErrSuite     = errors.New("channel: no such suite")
+	ErrUntrusted = errors.New("channel: the identity is not certified by a trusted CA")
+	ErrDomain    = errors.New("channel: the identity belongs to another domain")
+	ErrStale     = errors.New("channel: the identity is expired or not yet valid")
+	ErrIdentity  = errors.New("channel: handshake addresses an unknown server identity")
+	ErrSuite     = errors.New("channel: unsupported cipher suite")
 	ErrHandshake = errors.New("channel: the handshake failed")
-	ErrReplayed  = errors.New("channel: a frame came again")
-	ErrMissing   = errors.New("channel: a frame is missing before this one")
-	ErrSealed    = errors.New("channel: a frame does not open")
-	ErrSpent     = errors.New("channel: the session is over")
+	ErrReplayed  = errors.New("channel: replayed frame")
+	ErrMissing   = errors.New("channel: gap in the frame sequence")
+	ErrSealed    = errors.New("channel: frame authentication failed")
+	ErrSpent     = errors.New("channel: the session has ended")
 )
 
 // Version of the protocol.

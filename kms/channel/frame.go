@@ -52,9 +52,9 @@ const (
 
 // String says it in words.
 func (r Reason) String() string {
-	names := [...]string{"", "session not known", "identity not held any more", "version or suite not spoken", "frame refused", "session expired", "too many sessions"}
+	names := [...]string{"", "unknown session", "server identity has changed", "unsupported version or cipher suite", "frame refused", "session expired", "too many sessions"}
 	if r == 0 || int(r) >= len(names) {
-		return "no reason that is known"
+		return "unknown reason"
 	}
 	return names[r]
 }

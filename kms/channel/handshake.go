@@ -81,7 +81,7 @@ func (o *Opening) Finish(frame []byte) (*Session, error) {
 	}
 	if !hmac.Equal(confirm, f.confirm[:]) {
 		s.Wipe()
-		return nil, fmt.Errorf("%w: the answer is not of the KMS", ErrHandshake)
+		return nil, fmt.Errorf("%w: the response is not from the expected server", ErrHandshake)
 	}
 	return s, nil
 }

@@ -57,7 +57,7 @@ func NewIdentity(cfg IdentityConfig) (*Identity, error) {
 		cfg.Suites = Suites()
 	}
 	if len(cfg.Chain) == 0 || len(cfg.Chain) > maxChain {
-		return nil, fmt.Errorf("channel: identity: 1 to %d certificates are needed", maxChain)
+		return nil, fmt.Errorf("channel: identity: the chain must have 1 to %d certificates", maxChain)
 	}
 	leaf, err := x509.ParseCertificate(cfg.Chain[0])
 	if err != nil {
@@ -67,11 +67,11 @@ func NewIdentity(cfg IdentityConfig) (*Identity, error) {
 		return nil, fmt.Errorf("%w: the certificate is for %v, not %s", ErrDomain, leaf.DNSNames, cfg.Domain)
 	}
 	if known, ok := leaf.PublicKey.(interface{ Equal(crypto.PublicKey) bool }); !ok || !known.Equal(cfg.Signer.Public()) {
-		return nil, errors.New("channel: identity: the key is not the certificate's")
+		return nil, errors.New("channel: identity: the private key does not match the certificate")
 	}
 	s := statement{domain: cfg.Domain, from: cfg.From.Unix(), until: cfg.Until.Unix()}
 	if s.until <= s.from || s.until-s.from > int64(MaxValidity/time.Second) {
-		return nil, fmt.Errorf("channel: identity: a statement is good for at most %v", MaxValidity)
+		return nil, fmt.Errorf("channel: identity: the validity period must be positive and at most %v", MaxValidity)
 	}
 	keys := &staticKeys{private: map[Suite]hpke.PrivateKey{}}
 	for _, suite := range cfg.Suites {
@@ -248,7 +248,7 @@ func (t Trust) Verify(frame []byte, now time.Time) (*Peer, error) {
 		}
 		public, err := kem.NewPublicKey(k.public)
 		if err != nil || !bytes.Equal(public.Bytes(), k.public) {
-			return nil, fmt.Errorf("%w: a key of suite %s", ErrMalformed, k.suite)
+			return nil, fmt.Errorf("%w: invalid public key for suite %s", ErrMalformed, k.suite)
 		}
 		p.keys[k.suite] = public
 	}

@@ -90,7 +90,7 @@ func (s *Session) Seal(dst, text []byte) ([]byte, error) {
 		return dst, ErrSpent
 	}
 	if dataHeaderLen+len(text)+tagLen > MaxFrame {
-		return dst, fmt.Errorf("%w: a text of %d bytes", ErrMalformed, len(text))
+		return dst, fmt.Errorf("%w: message of %d bytes is too large", ErrMalformed, len(text))
 	}
 	begin := len(dst)
 	dst = appendDataHeader(dst, h.id, h.next)
@@ -112,7 +112,7 @@ func (s *Session) Open(dst, frame []byte) ([]byte, error) {
 		return dst, ErrMalformed
 	}
 	if id != h.id {
-		return dst, fmt.Errorf("%w: it is of another session", ErrSealed)
+		return dst, fmt.Errorf("%w: the frame belongs to another session", ErrSealed)
 	}
 	switch counter := binary.BigEndian.Uint64(frame[dataHeaderLen-8:]); {
 	case counter < h.next:

@@ -1,7 +1,10 @@
-// Package door is where frames come into a KMS: a Unix socket on the same machine, or a relay that the KMS dials.
+// Package door implements the listeners of a KMS: a local Unix socket, and an outbound connection
+// to a relay, which needs no inbound port.
 //
-// It promises that a line to the relay that breaks is dialled again, without an inbound port, for as long as the KMS runs; that the
-// socket is for its owner only; and that Serve of either returns when every connection has.
+// Guarantees:
+//   - A failed relay connection is redialled for as long as the KMS runs.
+//   - Only its owner can connect to the socket.
+//   - Serving returns only after all its connections have ended.
 package door
 
 import (
@@ -34,17 +37,17 @@ func Unix(path string) (net.Listener, error) {
 	if err != nil {
 		if c, dialErr := net.Dial("unix", path); dialErr == nil {
 			_ = c.Close()
-			return nil, fmt.Errorf("door: %s: somebody listens there: %w", path, err)
+			return nil, fmt.Errorf("listener: %s is in use by another process: %w", path, err)
 		}
 		if rmErr := os.Remove(path); rmErr != nil && !errors.Is(rmErr, fs.ErrNotExist) {
-			return nil, fmt.Errorf("door: %w", errors.Join(err, rmErr))
+			return nil, fmt.Errorf("listener: %w", errors.Join(err, rmErr))
 		}
 		if l, err = net.Listen("unix", path); err != nil {
-			return nil, fmt.Errorf("door: %w", err)
+			return nil, fmt.Errorf("listener: %w", err)
 		}
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
-		return nil, fmt.Errorf("door: %w", errors.Join(err, l.Close()))
+		return nil, fmt.Errorf("listener: %w", errors.Join(err, l.Close()))
 	}
 	return l, nil
 }
@@ -54,7 +57,7 @@ func Dial(path string) relay.Dial {
 	return func(ctx context.Context) (link.Conn, error) {
 		c, err := unixsock.Dial(ctx, path)
 		if err != nil {
-			return nil, fmt.Errorf("door: %w", err)
+			return nil, fmt.Errorf("listener: %w", err)
 		}
 		return link.Stream(c), nil
 	}
@@ -73,7 +76,7 @@ func Listening(l net.Listener, serve Serve) func(context.Context) error {
 				if ctx.Err() != nil {
 					return nil
 				}
-				return fmt.Errorf("door: accept: %w", err)
+				return fmt.Errorf("listener: accept: %w", err)
 			}
 			open.Go(func() { serve(ctx, link.Stream(c)) })
 		}
@@ -102,7 +105,7 @@ func (r Relay) Dialling(serve Serve) func(context.Context) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			r.Log.Warn("no line to the relay, it is dialled again", slog.String("relay", r.URL), slog.Any("err", err))
+			r.Log.Warn("relay connection failed, reconnecting", slog.String("relay", r.URL), slog.Any("err", err))
 			if !again.Wait(ctx, time.Since(begin)) {
 				return nil
 			}
@@ -118,10 +121,10 @@ func (r Relay) line(ctx context.Context, serve Serve) error {
 	})
 	cancel()
 	if err != nil {
-		return fmt.Errorf("door: relay: %w", err)
+		return fmt.Errorf("listener: relay: %w", err)
 	}
 	m := link.NewMux(link.Socket(conn), true)
-	r.Log.Info("line to the relay", slog.String("relay", r.URL))
+	r.Log.Info("connected to relay", slog.String("relay", r.URL))
 	var open sync.WaitGroup
 	defer open.Wait()
 	ctx, cancel = context.WithCancel(ctx)

@@ -80,7 +80,7 @@ func TestDatabaseAway(t *testing.T) {
 	r.refused(wire.StatusUnavailable, user("alice"), other.Current)              // the same
 	r.refused(wire.StatusUnavailable, wire.Caller{User: "alice"}, space.Current) // nobody
 	r.refused(wire.StatusUnavailable, peer("alice@a.example"), space.Current)    // another KMS
-	if err := r.Ready(); err == nil || !strings.Contains(err.Error(), "away") || !strings.Contains(err.Error(), "3 rows") {
+	if err := r.Ready(); err == nil || !strings.Contains(err.Error(), "unavailable") || !strings.Contains(err.Error(), "3 rows") {
 		t.Errorf("readiness: %v", err)
 	}
 	r.key(user("alice"), space.Current)
@@ -223,7 +223,7 @@ func TestClockSetBack(t *testing.T) {
 		r.key(user("alice"), space.Current)
 		r.clock.advance(-time.Hour)
 		r.key(user("alice"), space.Current)
-		if err := r.Ready(); err == nil || !strings.Contains(err.Error(), "clock is 1h0m0s behind") {
+		if err := r.Ready(); err == nil || !strings.Contains(err.Error(), "clock has moved back by 1h0m0s") {
 			t.Errorf("readiness: %v", err)
 		}
 		rows := r.rows()

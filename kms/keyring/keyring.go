@@ -1,17 +1,20 @@
-// Package keyring decides who gets which key, and keeps them: keys, the resources that they belong to, who is authorised on those, which
-// services an organisation lets see plaintext, and what is to be deleted.
+// Package keyring implements the KMS's key store and access control: keys, resources,
+// authorizations, consent to plaintext services, and scheduled deletions.
 //
-// It owns those tables and every rule about them; kms hands it requests of callers that it has verified. It promises:
-//   - nothing is released, refused or changed without its row in the audit, in the same transaction;
-//   - a resource has one current key, and a new one in the transaction that removes somebody;
-//   - nobody who was removed gets a key once the removal is acknowledged, whatever fails meanwhile;
-//   - a write that comes again under its request id is not done twice;
-//   - while the database is away, keys that were released a moment ago are released again to the same callers, and the rows of it are
-//     on the disk first; removals win over that;
-//   - a plaintext service is let in, and has keys, by the word of two persons, and no more by that of one;
-//   - keys that are deleted are disabled for days before they are gone, and it takes two persons.
+// It trusts its callers to authenticate: package kms for users and services, package kms/ops for
+// officers.
 //
-// It does not know tokens or channels, and does not look up who is an officer: its administrative calls are for callers who do.
+// Guarantees:
+//   - Every release, denial and change is audited in the same transaction.
+//   - A resource has one current key, which is rotated in the transaction that removes a member.
+//   - Once a removal is acknowledged, the removed user gets no key, whatever fails meanwhile.
+//   - A write repeated with the same request ID is executed once.
+//   - While the database is unavailable, recently released keys are served again to the same
+//     callers, after the audit record is spooled to disk. Removals take precedence.
+//   - Admitting a plaintext service and granting it keys takes two officers; revoking either takes
+//     one person.
+//   - Deleting keys takes two officers, and the keys are disabled for days before they are
+//     destroyed.
 package keyring
 
 import (
@@ -91,7 +94,7 @@ type Keyring struct {
 // Open opens a keyring and starts what it does by itself. What a kill has broken off goes on at the next Resume.
 func Open(cfg Config) (*Keyring, error) {
 	if !wire.ValidHost(cfg.Host) || cfg.Store == nil || cfg.Barrier == nil {
-		return nil, errors.New("keyring: a host, a store and a barrier are needed")
+		return nil, errors.New("keyring: Config.Host, Config.Store and Config.Barrier are required")
 	}
 	if cfg.SpoolRows == 0 {
 		cfg.SpoolRows = 100_000
@@ -163,17 +166,17 @@ func (k *Keyring) Ready() error {
 	now := k.now()
 	k.mu.Lock()
 	if k.away {
-		errs = append(errs, errors.New("keyring: the database is away: what was released a moment ago is released again, nothing else"))
+		errs = append(errs, errors.New("keyring: the database is unavailable: only recently released keys are served"))
 	} else if k.failed != nil {
 		errs = append(errs, fmt.Errorf("keyring: the last transaction failed: %w", k.failed))
 	}
 	if d := k.latest.Sub(now); d > stepBack {
-		errs = append(errs, fmt.Errorf("keyring: the clock is %v behind what it has said before", d))
+		errs = append(errs, fmt.Errorf("keyring: the clock has moved back by %v", d))
 	}
 	k.mu.Unlock()
 	if k.spool != nil {
 		if n := k.spool.Len(); n > 0 {
-			errs = append(errs, fmt.Errorf("keyring: %d rows of the audit wait for the database", n))
+			errs = append(errs, fmt.Errorf("keyring: %d rows of the audit log are spooled for the database", n))
 		}
 	}
 	if k.cfg.Sink != nil {
@@ -191,7 +194,7 @@ type refusal struct {
 func (r *refusal) Error() string { return r.told.Error() + ": " + r.entry.Reason }
 
 // forbidden is the one answer to everybody who may not: what is not there looks the same.
-var forbidden = wire.Refuse(wire.StatusForbidden, "not authorised, or not there")
+var forbidden = wire.Refuse(wire.StatusForbidden, "not authorised, or not found")
 
 func refuse(e audit.Entry, told *wire.Error, reason string) *refusal {
 	e.Outcome, e.Reason = audit.Refused, reason
@@ -268,7 +271,7 @@ func (k *Keyring) answer(ctx context.Context, err error) error {
 		return wire.Refuse(wire.StatusBadRequest, "an id is too long")
 	}
 	k.cfg.Log.Error("keyring: request failed", "err", err)
-	return wire.Refuse(wire.StatusUnavailable, "the KMS cannot reach its database, or not write to it; try again")
+	return wire.Refuse(wire.StatusUnavailable, "the KMS database is unavailable or not writable; try again")
 }
 
 // result is what is kept under a request id: names, and no keys.
@@ -307,7 +310,7 @@ func (k *Keyring) once(ctx context.Context, who wire.Caller, request any, f func
 	}
 	var out result
 	if err := json.Unmarshal(response, &out); err != nil {
-		return result{}, false, fmt.Errorf("keyring: a kept response: %w", err)
+		return result{}, false, fmt.Errorf("keyring: decode stored response: %w", err)
 	}
 	return out, repeated, nil
 }
@@ -335,7 +338,7 @@ func (k *Keyring) recover(ctx context.Context) error {
 			k.back(ctx)
 		case <-tick.C:
 			if err := k.Tidy(ctx); err != nil && ctx.Err() == nil {
-				k.cfg.Log.Warn("keyring: housekeeping", "err", err)
+				k.cfg.Log.Warn("keyring: housekeeping failed", "err", err)
 			}
 		case <-ctx.Done():
 			return nil

@@ -51,10 +51,10 @@ var (
 
 // Errors of officers' calls.
 var (
-	ErrService  = errors.New("keyring: no such type of service")
-	ErrDays     = errors.New("keyring: keys wait 7 to 30 days before they are deleted")
-	ErrSame     = errors.New("keyring: a second person has to agree: an officer who does not owe that to the first one, nor both to a third")
-	ErrDeletion = errors.New("keyring: there is no such deletion, or it is not at that point")
+	ErrService  = errors.New("keyring: unknown service type")
+	ErrDays     = errors.New("keyring: the waiting period for a deletion must be 7 to 30 days")
+	ErrSame     = errors.New("keyring: a second person must approve: neither officer may have been appointed through the other, nor both through a third")
+	ErrDeletion = errors.New("keyring: no such deletion, or its state does not allow this step")
 )
 
 func (k *Keyring) official(officer, event, object, reason string) audit.Entry {
@@ -314,7 +314,7 @@ func (k *Keyring) resumeKEK(ctx context.Context) (out Rewrapped, err error) {
 			return out, err
 		}
 		for _, err := range damaged {
-			k.cfg.Log.Error("a key does not open and stays under its old key-encryption key: put its row back from a backup", "err", err)
+			k.cfg.Log.Error("failed to unwrap key; it stays under its old key-encryption key: restore its row from a backup", "err", err)
 		}
 		out.Keys += len(rows) - len(damaged)
 		out.Damaged += len(damaged)

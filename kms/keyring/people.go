@@ -27,13 +27,13 @@ var (
 
 // Errors of calls about people and accounts.
 var (
-	ErrOfficer = errors.New("keyring: an officer has to do this")
-	ErrName    = errors.New("keyring: want a name of 1 to 64 letters, digits, dots and hyphens that nobody has, and no officer had")
-	ErrStay    = errors.New("keyring: two officers have to stay: name a successor first")
-	ErrAlone   = errors.New("keyring: all officers owe it to one: who runs the KMS names another 30 days after the last one who did not was removed")
-	ErrNobody  = errors.New("keyring: nobody has this name")
-	ErrKey     = errors.New("keyring: the service of this name has another key: look at who has asked for it, and remove it if that was not to be")
-	ErrMany    = errors.New("keyring: there are as many as there can be")
+	ErrOfficer = errors.New("keyring: this operation requires an officer")
+	ErrName    = errors.New("keyring: want an unused name of 1 to 64 letters, digits, dots and hyphens; names of removed officers cannot be reused")
+	ErrStay    = errors.New("keyring: at least two officers must remain: add a successor first")
+	ErrAlone   = errors.New("keyring: no two independent officers remain: the operator can add one 30 days after the last independent officer was removed")
+	ErrNobody  = errors.New("keyring: no officer or service has this name")
+	ErrKey     = errors.New("keyring: the service account has a different key: check which officer requested it, and remove it if it is unexpected")
+	ErrMany    = errors.New("keyring: the maximum number of officers or service accounts is reached")
 )
 
 // Officer decides for the organisation: which services see plaintext, what is deleted.

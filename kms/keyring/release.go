@@ -239,7 +239,7 @@ func (k *Keyring) told(ctx context.Context, a released) (wire.Key, error) {
 	return a.key, nil
 }
 
-var errNotCached = errors.New("keyring: the database is away, and this release is not remembered")
+var errNotCached = errors.New("keyring: the database is unavailable and the key is not cached for this caller")
 
 func (k *Keyring) ticket(who wire.Caller, uri wire.URI) recent.Ticket {
 	return recent.Ticket{Subject: k.subject(who.User, who.Domain), Service: who.Service, Via: who.Peer, Key: uri.String()}

@@ -62,7 +62,7 @@ func (k *Keyring) resource(tx *store.Tx, id, subject string, e audit.Entry) (r r
 	case err != nil:
 		return r, err
 	case r.state != active:
-		return r, refuse(e, wire.Refuse(wire.StatusForbidden, "the resource is to be deleted, or deleted"), r.state)
+		return r, refuse(e, wire.Refuse(wire.StatusForbidden, "the resource is deleted or pending deletion"), r.state)
 	}
 	return r, nil
 }
@@ -203,7 +203,7 @@ func (k *Keyring) bind(tx *store.Tx, who wire.Caller, r *resourceRow, key wire.U
 	case row.creator != k.subject(who.User, who.Domain):
 		return refuse(e, forbidden, "another's key")
 	case row.resource != "":
-		return refuse(e, wire.Refuse(wire.StatusConflict, "the key is bound already"), "bound already")
+		return refuse(e, wire.Refuse(wire.StatusConflict, "the key is already bound"), "bound already")
 	}
 	r.bound++
 	r.current = row.id
@@ -357,7 +357,7 @@ func (k *Keyring) Resource(ctx context.Context, who wire.Caller, uri, beyond wir
 // mayDecide says whether a caller may decide who is in: any member, or where the resource is moderated its moderators.
 func mayDecide(r resourceRow, role wire.Role, e audit.Entry) error {
 	if r.role != wire.Moderator && (r.moderated || role == wire.Moderator) {
-		return refuse(e, wire.Refuse(wire.StatusForbidden, "moderators decide"), "not a moderator")
+		return refuse(e, wire.Refuse(wire.StatusForbidden, "only a moderator may do this"), "not a moderator")
 	}
 	return nil
 }
@@ -370,7 +370,7 @@ func (k *Keyring) Authorize(ctx context.Context, who wire.Caller, resource wire.
 		return nil, k.answer(ctx, r)
 	}
 	if len(ids) == 0 || len(ids) > wire.MaxAuthIDs || role != wire.Participant && role != wire.Moderator {
-		return nil, wire.Refuse(wire.StatusBadRequest, "whom, and as what?")
+		return nil, wire.Refuse(wire.StatusBadRequest, "missing or invalid authIds or role")
 	}
 	out, _, err := k.once(ctx, who, []any{"authorize", resource.String(), ids, role}, func(tx *store.Tx) (out result, err error) {
 		r, err := k.mayFetch(tx, who, k.local(resource), e)

@@ -1,8 +1,10 @@
-// Package known keeps on disk what a KMS is known by: the seed of its static keys, and a certificate with its key where the operator
-// has given none.
+// Package known persists the server identity of a KMS: the seed of its static keys and, unless the
+// operator supplies one, a self-signed certificate with its key.
 //
-// It promises that clients keep knowing a KMS over restarts; that without any configuration there is an identity, whose certificate
-// the operator can hand on; and that a statement is made anew long before it ends. It knows nothing of clients.
+// Guarantees:
+//   - The identity survives restarts, so clients keep trusting the KMS.
+//   - Without configuration there is an identity, whose certificate the operator can distribute.
+//   - The signed identity statement is renewed well before it expires.
 package known
 
 import (
@@ -57,7 +59,7 @@ func Load(cfg Config) (*channel.Identity, error) {
 	now := cfg.Now()
 	seed, err := token.LoadSeed(filepath.Join(cfg.Dir, "static-seed"))
 	if err != nil {
-		return nil, fmt.Errorf("known: %w", err)
+		return nil, fmt.Errorf("server identity: %w", err)
 	}
 	chain, signer, err := Certificate(cfg)
 	if err != nil {
@@ -65,12 +67,12 @@ func Load(cfg Config) (*channel.Identity, error) {
 	}
 	until := now.Add(validity)
 	if leaf, err := x509.ParseCertificate(chain[0]); err != nil {
-		return nil, fmt.Errorf("known: %w", err)
+		return nil, fmt.Errorf("server identity: %w", err)
 	} else if leaf.NotAfter.Before(until) {
 		until = leaf.NotAfter
 	}
 	if !until.After(now) {
-		return nil, errors.New("known: the certificate has expired")
+		return nil, errors.New("server identity: the certificate has expired")
 	}
 	return channel.NewIdentity(channel.IdentityConfig{
 		Service: cfg.Service, Domain: cfg.Domain, Seed: seed, Chain: chain, Signer: signer, From: now.Add(-skew), Until: until, Suites: cfg.Suites,
@@ -91,11 +93,11 @@ func Certificate(cfg Config) ([][]byte, crypto.Signer, error) {
 	}
 	pair, err := tls.LoadX509KeyPair(cfg.CertFile, cfg.KeyFile)
 	if err != nil {
-		return nil, nil, fmt.Errorf("known: %w", err)
+		return nil, nil, fmt.Errorf("server identity: %w", err)
 	}
 	signer, ok := pair.PrivateKey.(crypto.Signer)
 	if !ok {
-		return nil, nil, fmt.Errorf("known: %s holds no key that signs", cfg.KeyFile)
+		return nil, nil, fmt.Errorf("server identity: %s contains no signing key", cfg.KeyFile)
 	}
 	return pair.Certificate, signer, nil
 }
@@ -107,11 +109,11 @@ func certify(cfg Config, now time.Time) error {
 	}
 	chain, signer, err := channel.SelfSigned(cfg.Domain, now.Add(-skew), now.Add(selfSigned))
 	if err != nil {
-		return fmt.Errorf("known: %w", err)
+		return fmt.Errorf("server identity: %w", err)
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {
-		return fmt.Errorf("known: %w", err)
+		return fmt.Errorf("server identity: %w", err)
 	}
 	defer clear(key)
 	if err := write(cfg.KeyFile, "PRIVATE KEY", key); err != nil {
@@ -125,7 +127,7 @@ func write(path, kind string, der []byte) error {
 	text := pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 	defer clear(text)
 	if err := atomicfile.Put(path, text, 0o600); err != nil {
-		return fmt.Errorf("known: %w", err)
+		return fmt.Errorf("server identity: %w", err)
 	}
 	return nil
 }
@@ -147,7 +149,7 @@ func Keeping(cfg Config, now *channel.Identity, set func(...*channel.Identity) e
 				err = set(next, now)
 			}
 			if err != nil {
-				log.Error("identity not renewed", slog.Any("err", err), slog.Time("until", now.Until()))
+				log.Error("failed to renew server identity", slog.Any("err", err), slog.Time("until", now.Until()))
 				continue
 			}
 			now = next

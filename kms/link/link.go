@@ -1,7 +1,9 @@
-// Package link carries frames: over a byte stream, a WebSocket, or many connections over one (docs/kms-protocol.md §1 and §8).
+// Package link implements frame transports for the secure channel: over a byte stream, over a
+// WebSocket, or multiplexed over one connection (docs/kms-protocol.md §1 and §8).
 //
-// It promises that frames come whole, in order, and not above the size that was agreed; what is in them it does not know. A context
-// that ends amid a frame ends the connection with it.
+// Guarantees:
+//   - Frames arrive whole, in order, and no larger than MaxFrame. Their contents are not inspected.
+//   - A context that ends in the middle of a frame ends the connection.
 package link
 
 import (
@@ -21,7 +23,7 @@ import (
 const MaxFrame = 200<<10 + muxHeader
 
 // ErrTooLong is a frame above the limit.
-var ErrTooLong = errors.New("link: a frame is too long")
+var ErrTooLong = errors.New("link: frame too large")
 
 // Conn carries frames.
 type Conn interface {
@@ -90,7 +92,7 @@ func (s socket) Receive(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	if kind != websocket.MessageBinary {
-		return nil, errors.New("link: a message that is not binary")
+		return nil, errors.New("link: unexpected WebSocket text message")
 	}
 	return frame, nil
 }

@@ -69,7 +69,7 @@ func (a Administration) Handler() http.Handler {
 		return Rotated{Current: current}, err
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		tell(w, refusal{Status: http.StatusNotFound, Code: "not_found", Detail: "no such resource: " + r.Method + " " + r.URL.Path, Hint: "docs/kms.md has what there is"})
+		tell(w, refusal{Status: http.StatusNotFound, Code: "not_found", Detail: "no such resource: " + r.Method + " " + r.URL.Path, Hint: "see docs/kms.md for the available routes"})
 	})
 	return mux
 }
@@ -110,13 +110,13 @@ func (a Administration) handle(mux *http.ServeMux, pattern, word string, do func
 		out, err := do(r, who)
 		if err != nil {
 			status := status(err)
-			a.Log.Warn("administrator's request failed", "request", pattern, "status", status, "err", err)
+			a.Log.Warn("admin request failed", "request", pattern, "status", status, "err", err)
 			told := refusal{Status: status, Code: "bad_request", Detail: err.Error()}
 			switch {
 			case status >= http.StatusInternalServerError:
-				told.Code, told.Detail, told.Hint = "busy", "the key service cannot do that now", "try again; its log and `sotto kms state` say more"
+				told.Code, told.Detail, told.Hint = "busy", "the key service is temporarily unavailable", "try again; see its log and `sotto kms state` for details"
 			case status == http.StatusNotFound || status == http.StatusForbidden: // the keyring says the latter of what is not there
-				told.Status, told.Code, told.Detail = http.StatusNotFound, "not_found", "no such resource, or none that is in use"
+				told.Status, told.Code, told.Detail = http.StatusNotFound, "not_found", "no such resource, or it is not active"
 			}
 			tell(w, told)
 			return
@@ -131,7 +131,7 @@ func (a Administration) handle(mux *http.ServeMux, pattern, word string, do func
 func (a Administration) admit(w http.ResponseWriter, r *http.Request, word string) (who string, ok bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, longestBody))
 	if err != nil {
-		tell(w, refusal{Status: http.StatusRequestEntityTooLarge, Code: "too_large", Detail: "the body is too long, or did not come whole"})
+		tell(w, refusal{Status: http.StatusRequestEntityTooLarge, Code: "too_large", Detail: "the request body is too large or incomplete"})
 		return "", false
 	}
 	if len(bytes.TrimSpace(body)) == 0 {
@@ -145,17 +145,17 @@ func (a Administration) admit(w http.ResponseWriter, r *http.Request, word strin
 	switch {
 	case errors.Is(err, dpop.ErrNonce):
 		w.Header().Set(dpop.NonceHeader, a.Visitors.Proofs.Nonce())
-		told := refusal{Status: http.StatusUnauthorized, Code: "use_dpop_nonce", Detail: "the proof is of another time", Hint: "make it again with the nonce in the header " + dpop.NonceHeader}
+		told := refusal{Status: http.StatusUnauthorized, Code: "use_dpop_nonce", Detail: "the DPoP proof's timestamp or nonce is not current", Hint: "retry with a proof that contains the nonce from the header " + dpop.NonceHeader}
 		w.Header().Set("WWW-Authenticate", `DPoP algs="ES256 EdDSA", error="`+told.Code+`"`) // RFC 9449 §7.1
 		tell(w, told)
 		return "", false
 	case errors.Is(err, dpop.ErrBusy): // another session would not help
-		tell(w, refusal{Status: http.StatusTooManyRequests, Code: "busy", Detail: "too many requests", Hint: "send fewer, and this one again later"})
+		tell(w, refusal{Status: http.StatusTooManyRequests, Code: "busy", Detail: "too many requests", Hint: "reduce the request rate and retry later"})
 		return "", false
 	case err != nil:
 		a.Refused(caller, err.Error())
 		w.Header().Set("WWW-Authenticate", `DPoP algs="ES256 EdDSA", error="invalid_token"`)
-		tell(w, refusal{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: "not signed in, or not any more", Hint: "refresh the session, or sign in"})
+		tell(w, refusal{Status: http.StatusUnauthorized, Code: "unauthorized", Detail: "not signed in, or the session has ended", Hint: "refresh the session, or sign in"})
 		return "", false
 	case !issuer.May(claims.Role, word):
 		a.Refused(caller, "without the right to "+word)

@@ -1,9 +1,13 @@
-// Package ops is what operators and officers of a KMS do while it serves: look at its state, rotate, delete, decide which services see
-// plaintext. It is a small HTTP API, for a socket that only who runs the KMS can open.
+// Package ops implements the HTTP administration API of a running KMS, for operators and officers:
+// state, rotation, deletion and consent to plaintext services.
 //
-// It owns the texts of that API. It promises that what an organisation has to decide takes the credential of an officer, that taking
-// access away from services takes none, so that nobody who sees a theft has to look for one, and that no answer has a key in it. It
-// listens to nothing itself, and what is done is the keyring's, with a row in the audit for each.
+// It opens no listener: serve the operator API on a socket that only the KMS's operator can open.
+// The keyring executes and audits each action.
+//
+// Guarantees:
+//   - A decision that belongs to the organisation requires an officer's credential.
+//   - Revoking a service's access requires none, so that a compromise can be stopped at once.
+//   - No response contains a key.
 package ops
 
 import (
@@ -228,7 +232,7 @@ func handle[In, Out any](a *api, pattern string, officer bool, do func(ctx conte
 		}()
 		if err != nil {
 			status := status(err)
-			a.cfg.Log.Warn("operator's request refused", "request", pattern, "status", status, "err", err)
+			a.cfg.Log.Warn("operator request refused", "request", pattern, "status", status, "err", err)
 			http.Error(w, err.Error(), status)
 			return
 		}
@@ -249,7 +253,7 @@ func decode(r io.Reader, in any) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("something behind the object")
+		return errors.New("unexpected data after the JSON object")
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (a *api) unseal(ctx context.Context, _ string, s Share) (out Unsealing, err
 	}
 	a.gathered.shares.WipeSet(share) // others may open it yet, such as those of after a re-share
 	if errors.Is(err, seal.ErrKeeper) {
-		err = problem{http.StatusForbidden, "these shares do not open the root key: begin again with the first one, or bring those of another set"}
+		err = problem{http.StatusForbidden, "these shares do not unwrap the root key: enter all shares again, or use another set"}
 	}
 	return out, err
 }

@@ -1,8 +1,11 @@
-// Package recent remembers keys that were released a moment ago, for when who has them cannot be asked.
+// Package recent implements a cache of recently released keys, for when the database or the home
+// KMS is unavailable. It makes no access decisions.
 //
-// It owns its copies, and overwrites them. It promises that none is given to anybody but the caller whom it was released to, or after its
-// time; that it holds a bounded number; and that what is taken away wins: whoever takes it away calls Drop before and after, and what was
-// read in between is neither kept nor put in later. It decides nothing about who may have a key.
+// Guarantees:
+//   - A key is returned only to the caller it was released to, and only until its TTL ends.
+//   - The cache is bounded, and zeroizes the copies that it drops.
+//   - Revocation wins: the revoker calls Drop before and after the change, and a key read in
+//     between is neither kept nor inserted later.
 package recent
 
 import (

@@ -1,9 +1,12 @@
-// Package relay is the way of clients to a KMS, on the side that is not trusted: a WebSocket for each client, and one that the KMS
-// has dialled, or a Unix socket behind which it runs.
+// Package relay implements the untrusted relay between clients and a KMS or identity service. Each
+// client has a WebSocket; the service is reached over a WebSocket that it has dialled, or over its
+// Unix socket. The relay authenticates services, not clients.
 //
-// It owns the paths and who may serve a domain. It promises that a KMS needs no inbound port, and that frames pass as they are: it
-// holds no key, imports no part that could open a frame, and keeps nothing of what passes. Who a client is it does not know; how
-// many there are at a time it bounds.
+// Guarantees:
+//   - A service needs no inbound port.
+//   - Frames pass unchanged and are not stored. The relay holds no key and imports no code that
+//     could decrypt a frame.
+//   - The number of concurrent clients is bounded.
 package relay
 
 import (
@@ -152,7 +155,7 @@ func (r *Relay) client(w http.ResponseWriter, req *http.Request) {
 		return // it has been answered
 	}
 	if err := link.Pump(r.ctx, link.Socket(conn), kms); err != nil {
-		r.cfg.Log.Debug(r.cfg.Service+" client gone", slog.Any("err", err))
+		r.cfg.Log.Debug(r.cfg.Service+" client disconnected", slog.Any("err", err))
 	}
 }
 
@@ -188,7 +191,7 @@ func (r *Relay) serve(w http.ResponseWriter, req *http.Request) {
 	bearer, ok := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 	if !ok || r.cfg.Authorized == nil || !r.cfg.Authorized(domain, bearer) {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="`+r.cfg.Service+`"`) // RFC 9110 §11.6.1
-		http.Error(w, "not the "+r.cfg.Service+" service of this domain", http.StatusUnauthorized)
+		http.Error(w, "invalid token for the "+r.cfg.Service+" service of this domain", http.StatusUnauthorized)
 		return
 	}
 	if !r.enter() {

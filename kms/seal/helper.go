@@ -62,7 +62,7 @@ func ServeModule(in io.Reader, out io.Writer, m Module) error {
 		case askUnwrap:
 			answer, err = m.Unwrap(data, place)
 		default:
-			err = errors.New("no such request")
+			err = errors.New("unknown request")
 		}
 		clear(data)
 		status := byte(wentWell)
@@ -105,7 +105,7 @@ func readLength(in io.Reader) (int, error) {
 	}
 	n := binary.BigEndian.Uint32(b[:])
 	if n > maxField {
-		return 0, fmt.Errorf("seal: helper: a field of %d bytes", n)
+		return 0, fmt.Errorf("seal: helper: field of %d bytes is too large", n)
 	}
 	return int(n), nil
 }
@@ -139,7 +139,7 @@ func StartHelper(program string, args ...string) (Keeper, error) {
 	h := &helper{cmd: cmd, in: in, out: out}
 	id, err := h.ask(askID, nil, nil, nil)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w (%s says why)", err, program), h.Close())
+		return nil, errors.Join(fmt.Errorf("%w (see the output of %s)", err, program), h.Close())
 	}
 	h.id = "module " + string(id)
 	return h, nil

@@ -115,7 +115,7 @@ func OpenFile(path, apart string) (Keeper, error) {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("seal: %s has mode %v: it must be a file that its owner alone can read (chmod 0400)", path, info.Mode())
+		return nil, fmt.Errorf("seal: %s has mode %v: it must be a regular file readable only by its owner (chmod 0400)", path, info.Mode())
 	}
 	text, err := io.ReadAll(io.LimitReader(f, 200))
 	if err != nil {
@@ -125,7 +125,7 @@ func OpenFile(path, apart string) (Keeper, error) {
 	rest, ok := strings.CutPrefix(strings.TrimSuffix(string(text), "\n"), fileMark)
 	key, err := encoding.DecodeString(rest)
 	if !ok || err != nil || len(key) != keyLen {
-		return nil, fmt.Errorf("seal: %s is no file with a sealing key", path)
+		return nil, fmt.Errorf("seal: %s is not a seal key file", path)
 	}
 	return newSealing("file", key)
 }
@@ -149,7 +149,7 @@ func outside(path, folder string) error {
 		return fmt.Errorf("seal: %w", err)
 	}
 	if rel, err := filepath.Rel(folder, dir); err == nil && rel != ".." && !strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
-		return fmt.Errorf("seal: %s is in %s, beside the database that it is to protect: keep it somewhere else, on another disk at best", path, folder)
+		return fmt.Errorf("seal: %s is in %s, with the database that it protects: store it elsewhere, ideally on another disk", path, folder)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ const (
 func lock() (*memory, Protection, error) {
 	b, how, err := pages(keyLen)
 	if err != nil {
-		return nil, "", fmt.Errorf("seal: no memory that stays out of swap (raise the limit of locked memory, LimitMEMLOCK=): %w", err)
+		return nil, "", fmt.Errorf("seal: cannot lock memory (raise the locked-memory limit, LimitMEMLOCK=): %w", err)
 	}
 	return &memory{b: b[:keyLen]}, how, nil
 }

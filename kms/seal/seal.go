@@ -1,17 +1,20 @@
-// Package seal keeps the keys of a KMS closed at rest, in three levels: what is kept apart from the database (shares, a file, a
-// hardware module: a Keeper) wraps the root key, the root key wraps one key-encryption key (KEK) for each organisation, and that
-// wraps the organisation's keys.
+// Package seal implements envelope encryption of the KMS's keys at rest, in three levels. A Keeper
+// outside the database (Shamir shares, a key file or a hardware module) wraps the root key; the
+// root key wraps one key-encryption key (KEK) per organisation; the KEK wraps that organisation's
+// keys.
 //
-// It owns the tables of root keys and KEKs, the memory that root keys live in, and the form of what is wrapped. It promises that
-// root keys and sealing keys stay in locked memory, that a box opens in the place that it was made for and nowhere else, that each level
-// can be changed while the KMS serves, and that a change which was broken off at any point goes on from there: what an old key
-// wraps is wrapped anew before that key is dropped, in one transaction each.
+// Reshare replaces the seal key, so that old shares or an old key file become useless, and leaves
+// the keys below unchanged: use it if shares may have leaked. RotateRoot replaces the root key and
+// re-wraps every KEK, and keeps the shares: if the KMS's memory may have leaked, rotate the root
+// key and every KEK.
 //
-// Two things that are easily taken for one another: Reshare makes a new sealing key, so that old shares or an old file open nothing
-// more; nothing that they protect is touched. RotateRoot makes a new root key and wraps every KEK by it; the shares stay. Who believes that
-// shares have leaked re-shares; who believes that the memory of the KMS has leaked rotates the root and every KEK below it.
+// Access decisions and auditing are the caller's, in the same transaction.
 //
-// It does not decide who gets a key, and writes no audit; both are for the caller, in the same transaction.
+// Guarantees:
+//   - Root keys and seal keys stay in locked memory.
+//   - A wrapped key unwraps only with the associated data (Place) that it was wrapped with.
+//   - Each level can be rotated while the KMS serves, and an interrupted rotation resumes:
+//     everything under an old key is re-wrapped, transactionally, before that key is dropped.
 package seal
 
 import (
@@ -54,9 +57,9 @@ var (
 // Errors to match.
 var (
 	ErrSealed  = errors.New("seal: sealed: unseal the KMS first")
-	ErrInitial = errors.New("seal: there is a root key already")
+	ErrInitial = errors.New("seal: a root key already exists")
 	ErrNoRoot  = errors.New("seal: no root key yet: initialise the KMS first")
-	ErrKeeper  = errors.New("seal: these shares, this file or this module do not open the root key")
+	ErrKeeper  = errors.New("seal: the shares, key file or hardware module cannot unwrap the root key")
 )
 
 // Barrier stands between the database and the keys in it. It is made sealed. All methods may be called from any goroutine.
@@ -169,7 +172,7 @@ func openRoot(k Keeper, r rootRow) (*memory, Protection, error) {
 	if err := m.use(func(key []byte) error { return k.Unwrap(key, r.wrapped, place("root", r.id)) }); err != nil {
 		m.wipe()
 		if errors.Is(err, ErrDamaged) {
-			return nil, "", fmt.Errorf("%w: it is kept by %s, not by %s", ErrKeeper, r.keeper, k.ID())
+			return nil, "", fmt.Errorf("%w: it is wrapped by %s, not by %s", ErrKeeper, r.keeper, k.ID())
 		}
 		return nil, "", err
 	}

@@ -215,7 +215,7 @@ func FuzzParseShare(f *testing.F) {
 func TestKeyFile(t *testing.T) {
 	data, apart := t.TempDir(), t.TempDir()
 	s := storetest.Open(t, filepath.Join(data, "kms.db"), seal.Domain, boxes)
-	if _, err := seal.NewFile(filepath.Join(data, "key"), data); err == nil || !strings.Contains(err.Error(), "beside the database") {
+	if _, err := seal.NewFile(filepath.Join(data, "key"), data); err == nil || !strings.Contains(err.Error(), "with the database") {
 		t.Errorf("a key beside the data: %v", err)
 	}
 	path := filepath.Join(apart, "key")
@@ -253,7 +253,7 @@ func TestKeyFile(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(data, "elsewhere"), text, 0o400); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := seal.OpenFile(filepath.Join(apart, "link"), data); err == nil || !strings.Contains(err.Error(), "beside the database") {
+	if _, err := seal.OpenFile(filepath.Join(apart, "link"), data); err == nil || !strings.Contains(err.Error(), "with the database") {
 		t.Errorf("a link to a key beside the data: %v", err)
 	}
 	if err := os.Chmod(path, 0o440); err != nil {

@@ -29,8 +29,8 @@ const (
 
 // Errors of shares.
 var (
-	ErrShare     = errors.New("seal: not a share: check each character")
-	ErrDuplicate = errors.New("seal: this share is there already")
+	ErrShare     = errors.New("seal: invalid share: check it for typing errors")
+	ErrDuplicate = errors.New("seal: this share was already entered")
 	ErrFewShares = errors.New("seal: not enough shares")
 )
 
@@ -86,7 +86,7 @@ func ParseShare(text string) (Share, error) {
 // NewShares makes a fresh sealing key and the shares of it, of which a threshold opens. The Keeper is what the shares give together.
 func NewShares(threshold, total int) (Keeper, []Share, error) {
 	if threshold < 2 || total < threshold || total > 255 {
-		return nil, nil, fmt.Errorf("seal: %d of %d shares: at least 2 must be needed, and not more than there are", threshold, total)
+		return nil, nil, fmt.Errorf("seal: %d of %d shares: the threshold must be between 2 and the number of shares", threshold, total)
 	}
 	secret := field.RandomNonZeroScalar(rand.Reader)
 	defer secret.SetUint64(0)

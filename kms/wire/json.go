@@ -72,7 +72,7 @@ func (c *cursor) object(member func(name string)) {
 		name := c.text("a name", 64)
 		c.want(':', "a colon")
 		if slices.Contains(seen, name) {
-			c.fail("a member stands twice")
+			c.fail("duplicate object member")
 		}
 		if seen = append(seen, name); len(seen) > maxMembers {
 			c.fail("an object has too many members")
@@ -113,11 +113,11 @@ func (c *cursor) span(what string) []byte {
 		case b == '\\':
 			c.i++
 		case b < ' ':
-			c.fail("%s: a control character", what)
+			c.fail("%s: unescaped control character", what)
 			return nil
 		}
 	}
-	c.fail("%s: a string without an end", what)
+	c.fail("%s: unterminated string", what)
 	return nil
 }
 
@@ -278,7 +278,7 @@ func (c *cursor) time(what string) time.Time {
 // skip reads any value.
 func (c *cursor) skip(depth int) {
 	if depth == maxDepth {
-		c.fail("too deep")
+		c.fail("nesting too deep")
 		return
 	}
 	switch b := c.next(); {
@@ -325,14 +325,14 @@ func (c *cursor) number() {
 		good = digits()
 	}
 	if !good {
-		c.fail("a value expected")
+		c.fail("value expected")
 	}
 }
 
 // end refuses what stands behind the text.
 func (c *cursor) end() {
 	if c.ok() && c.next() != 0 || c.ok() && c.i != len(c.b) {
-		c.fail("something stands behind the text")
+		c.fail("unexpected data after the message")
 	}
 }
 

@@ -64,7 +64,7 @@ func (c *cursor) key(k *Key) {
 		}
 	})
 	if c.ok() && (k.URI == (URI{}) || k.Bound.IsZero() != (k.Resource == URI{})) {
-		c.fail("a key has a uri, and a bindDate if it has a resourceUri")
+		c.fail("key: want a uri, and a bindDate with a resourceUri")
 	}
 }
 
@@ -152,7 +152,7 @@ func (c *cursor) authorization(a *Authorization) {
 		}
 	})
 	if c.ok() && (a.URI == (URI{}) || a.AuthID == "") {
-		c.fail("an authorization has a uri and an authId")
+		c.fail("authorization: want a uri and an authId")
 	}
 }
 
@@ -237,7 +237,7 @@ func (c *cursor) resource(r *Resource) {
 		}
 	})
 	if c.ok() && r.URI == (URI{}) {
-		c.fail("a resource has a uri")
+		c.fail("resource: uri is missing")
 	}
 }
 
@@ -294,7 +294,7 @@ func (c *cursor) session(s *Session) {
 func (c *cursor) status() int {
 	n := c.integer("status", 599)
 	if c.ok() && n < 200 {
-		c.fail("status: %s is none", strconv.Itoa(n))
+		c.fail("status: %s is not a known status", strconv.Itoa(n))
 	}
 	return n
 }

@@ -106,7 +106,7 @@ type Client struct {
 // AppendRequest appends the text of a request to dst, padded. It returns an error if the result would not be read back.
 func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	if r.Op == OpNone || int(r.Op) >= len(ops) {
-		return dst, Refuse(StatusBadRequest, "no operation")
+		return dst, Refuse(StatusBadRequest, "unknown operation")
 	}
 	w := writer{dst}
 	begin := len(dst)
@@ -190,7 +190,7 @@ func (k *Client) append(w *writer) {
 func ParseRequest(text []byte, host string) (*Request, *Error) {
 	r := &Request{}
 	if len(text) > MaxText {
-		return r, Refuse(StatusBadRequest, "the text is too long")
+		return r, Refuse(StatusBadRequest, "the message is too large")
 	}
 	c := cursor{b: text}
 	method, path := "", ""
@@ -234,7 +234,7 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 		case "after":
 			r.After = c.integer(name, maxNumber)
 		default:
-			c.fail("a member that no request has")
+			c.fail("unknown request member")
 		}
 		present = append(present, name)
 	})
@@ -290,7 +290,7 @@ func (c *cursor) operation(r *Request, method, path, host string) {
 		r.Op = Op(o)
 		if !d.object {
 			if at != host {
-				c.fail("uri: this is another KMS")
+				c.fail("uri: the host is not this KMS")
 			}
 			return
 		}
@@ -302,7 +302,7 @@ func (c *cursor) operation(r *Request, method, path, host string) {
 		r.Object = URI{at, Kind(d.collection), id}
 		return
 	}
-	c.fail("no such method and uri")
+	c.fail("unknown method and uri")
 }
 
 // belong refuses members that the operation has not, and the lack of those that it must have.
@@ -310,7 +310,7 @@ func (c *cursor) belong(r *Request, present []string) {
 	d := &ops[r.Op]
 	for _, name := range present {
 		if !contains(d.required, name) && !contains(d.allowed, name) {
-			c.fail("%s does not belong to this request", name)
+			c.fail("%s is not allowed in this request", name)
 		}
 	}
 	for _, name := range d.required {
@@ -345,7 +345,7 @@ func (c *cursor) credential(r *Request) {
 	case k.ID == "":
 		c.fail("clientId is missing")
 	case r.Op == OpRenewSession && (!byToken || key || chain || signature):
-		c.fail("credential: a session is renewed by bearer alone")
+		c.fail("credential: want only bearer to renew a session")
 	case r.Op == OpOpenSession && (!signature || byToken != key || byToken == chain):
 		c.fail("credential: want bearer, jwk and signature, or x5c and signature")
 	}
@@ -359,7 +359,7 @@ func (c *cursor) client(k *Client) {
 		case "credential":
 			c.object(func(name string) { c.credentialMember(k, name) })
 		default:
-			c.fail("client: a member that it has not")
+			c.fail("client: unknown member")
 		}
 	})
 }
@@ -375,7 +375,7 @@ func (c *cursor) credentialMember(k *Client, name string) {
 	case "signature":
 		k.Signature = c.blob(name, 1024)
 	default:
-		c.fail("credential: a member that it has not")
+		c.fail("credential: unknown member")
 	}
 }
 
@@ -412,7 +412,7 @@ func (c *cursor) proofKey(k *token.ProofKey) {
 			c.bytes(name, k.Y[:])
 			y = true
 		default:
-			c.fail("jwk: a member that the key has not")
+			c.fail("jwk: unknown member")
 		}
 	})
 	if c.ok() && (kty == "" || k.Type() != kty || y != (kty == "EC")) {

@@ -93,7 +93,7 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 	out := w.pad(begin)
 	if len(out)-begin > MaxText {
 		clear(out[begin:])
-		return out[:begin], Refuse(StatusInternal, "the response is too long; ask for less at a time")
+		return out[:begin], Refuse(StatusInternal, "the response is too large; request fewer items at a time")
 	}
 	return out, nil
 }
@@ -103,7 +103,7 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 func ParseResponse(text []byte) (*Response, error) {
 	r := &Response{}
 	if len(text) > MaxText {
-		return nil, Refuse(StatusBadRequest, "the text is too long")
+		return nil, Refuse(StatusBadRequest, "the message is too large")
 	}
 	c, more := cursor{b: text}, false
 	c.object(func(name string) {

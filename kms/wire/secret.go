@@ -23,7 +23,7 @@ type material struct{ key *[KeyLen]byte }
 // NewMaterial copies the bytes of a key, which stay the caller's to wipe.
 func NewMaterial(b []byte) (Material, error) {
 	if len(b) != KeyLen {
-		return Material{}, errors.New("wire: a key has 32 bytes")
+		return Material{}, errors.New("wire: key material must be 32 bytes")
 	}
 	key := [KeyLen]byte(b)
 	return Material{m: &material{&key}}, nil

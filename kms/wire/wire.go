@@ -1,10 +1,12 @@
-// Package wire is the language between a KMS and its clients: the requests and responses of docs/kms-protocol.md and the objects in
-// them, which are those of draft-abiggs-saag-key-management-service (key, resource, authorization).
+// Package wire encodes and parses the requests and responses of the KMS protocol
+// (docs/kms-protocol.md). Its objects (key, resource, authorization) are those of
+// draft-abiggs-saag-key-management-service. Package kms/channel carries the messages.
 //
-// It owns the texts: what they look like, what is refused, and the limits. It promises that a text that is read back is the same
-// text, that nothing is taken that has two meanings (a member twice, a number out of range, a name in upper case), and that the
-// bytes of keys are only where the codec puts them: in a type that cannot be printed or marshalled, in the text itself, and nowhere
-// else. How a text travels is for kms/channel to say, what a request does for the KMS, and who may send it as well.
+// Guarantees:
+//   - A message round-trips unchanged, and its size and nesting are limited.
+//   - Ambiguous input is rejected: duplicate members, numbers out of range, names in upper case.
+//   - Key bytes exist only in the encoded message and in a type that cannot be printed or
+//     marshalled.
 package wire
 
 import "fmt"

@@ -1,7 +1,9 @@
-// Package password keeps passwords as nobody can read them (argon2id, RFC 9106), and says which are too easy to guess.
+// Package password hashes passwords with Argon2id (RFC 9106) and rejects weak ones. It does not
+// count failed attempts.
 //
-// It promises that only so many are hashed at a time, each taking 64 MiB, and that a question about an account that is not there costs
-// what one about a wrong password does. It does not count tries.
+// Guarantees:
+//   - The number of concurrent hash operations, each using 64 MiB, is bounded.
+//   - Checking a password for an unknown account costs as much as checking a wrong password.
 package password
 
 import (
@@ -29,7 +31,7 @@ type Cost struct {
 var Sound = Cost{Memory: 64 << 10, Time: 3, Threads: 2}
 
 // ErrBusy is the error when too many wait for their turn.
-var ErrBusy = errors.New("password: too many at a time")
+var ErrBusy = errors.New("password: too many concurrent hash operations")
 
 // Config bounds the work.
 type Config struct {
@@ -85,7 +87,7 @@ const (
 	maxTime   = 100
 )
 
-var errHash = errors.New("password: a kept hash is malformed")
+var errHash = errors.New("password: malformed stored hash")
 
 func parse(text string) (hash, error) {
 	var h hash

@@ -22,9 +22,9 @@ const looked = 64
 
 // Errors for who chooses a password.
 var (
-	ErrShort  = errors.New("a password has 10 characters at least: three or four words that have nothing to do with each other do well")
-	ErrLong   = errors.New("a password has 256 characters at most")
-	ErrCommon = errors.New("this password is guessed quickly: it is one that many use, a pattern, or your name. Three or four words that have nothing to do with each other do well")
+	ErrShort  = errors.New("a password must have at least 10 characters: try three or four unrelated words")
+	ErrLong   = errors.New("a password must have at most 256 characters")
+	ErrCommon = errors.New("this password is easy to guess: it is common, a pattern, or your name; try three or four unrelated words")
 )
 
 // Check says why a password will not do. own is what others know of its owner. There are no rules about kinds of characters: they make

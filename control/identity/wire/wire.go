@@ -1,4 +1,4 @@
-// Package wire is what an identity service and its clients say to each other (docs/identity.md): plain structs, and nothing that happens.
+// Package wire defines the JSON requests and responses of the identity service (docs/identity.md).
 package wire
 
 import "time"
@@ -7,15 +7,15 @@ import "time"
 type Bootstrap struct {
 	Domain  string      `json:"domain"`
 	Name    string      `json:"name"`
-	Methods []string    `json:"methods" nullable:"false" doc:"How one signs in."`
-	SignUp  string      `json:"signUp" enum:"claim,invitation,open" doc:"What a new account needs: the claim code, an invitation, or nothing."`
+	Methods []string    `json:"methods" nullable:"false" doc:"Supported sign-in methods."`
+	SignUp  string      `json:"signUp" enum:"claim,invitation,open" doc:"Requirement for a new account: the claim code, an invitation, or none."`
 	KMS     *KeyService `json:"kms,omitempty" doc:"The key service to trust."`
 }
 
 // KeyService is the key service of an organisation.
 type KeyService struct {
 	Domain string   `json:"domain"`
-	Roots  [][]byte `json:"roots" nullable:"false" doc:"Who certifies it: certificates (DER)."`
+	Roots  [][]byte `json:"roots" nullable:"false" doc:"CA certificates (DER) trusted for the key service."`
 }
 
 // SignUp is who wants an account.
@@ -36,14 +36,14 @@ type SignIn struct {
 
 // Session is what a device has got.
 type Session struct {
-	KMSToken     string `json:"kmsToken" doc:"For the channel to the key service, and nothing else."`
-	CloudToken   string `json:"cloudToken" doc:"For the appliance and this service."`
-	RefreshToken string `json:"refreshToken" doc:"For the next tokens, once."`
-	ExpiresIn    int    `json:"expiresIn" doc:"Seconds that both tokens are good for."`
+	KMSToken     string `json:"kmsToken" doc:"Access token for the secure channel to the key service only."`
+	CloudToken   string `json:"cloudToken" doc:"Access token for the appliance and the identity service."`
+	RefreshToken string `json:"refreshToken" doc:"Single-use token for obtaining new tokens."`
+	ExpiresIn    int    `json:"expiresIn" doc:"Lifetime of both access tokens in seconds."`
 	Domain       string `json:"domain"`
 	User         Person `json:"user"`
 	Device       Named  `json:"device"`
-	IdleSeconds  int64  `json:"idleSeconds" doc:"Sign out when the user has done nothing for so long. 0: never."`
+	IdleSeconds  int64  `json:"idleSeconds" doc:"Idle timeout in seconds, after which the client signs out. 0 disables it."`
 }
 
 // Person is a user as he sees himself.
@@ -57,8 +57,8 @@ type Person struct {
 // SigningKey is a key that signs tokens, without it.
 type SigningKey struct {
 	Number int64     `json:"number"`
-	Signs  time.Time `json:"signs,omitzero" doc:"From when on it signs tokens; the first one always did."`
-	Ends   time.Time `json:"ends,omitzero" doc:"When tokens of it count no more; left out: there is none after it."`
+	Signs  time.Time `json:"signs,omitzero" doc:"When the key starts signing tokens. Omitted for the first key."`
+	Ends   time.Time `json:"ends,omitzero" doc:"When tokens signed with the key stop being accepted. Omitted if it has no successor."`
 }
 
 // SigningKeys is the answer with all of them, the newest first.
@@ -68,7 +68,7 @@ type SigningKeys struct {
 
 // SigningKeyChange asks for the next one.
 type SigningKeyChange struct {
-	AtOnce bool `json:"atOnce,omitempty" doc:"The present one was stolen: tokens of it count no more from now on."`
+	AtOnce bool `json:"atOnce,omitempty" doc:"Revoke the current key immediately, for example after a compromise. Tokens signed with it are rejected."`
 }
 
 // Named is a device by name.
@@ -83,7 +83,7 @@ type Device struct {
 	Name    string    `json:"name"`
 	Created time.Time `json:"created"`
 	Seen    time.Time `json:"seen"`
-	Current bool      `json:"current" doc:"Whether it is the one that asks."`
+	Current bool      `json:"current" doc:"Whether this is the requesting device."`
 }
 
 // User is an account as administrators see it.
@@ -91,16 +91,16 @@ type User struct {
 	Person
 	State   string    `json:"state" enum:"active,disabled"`
 	Created time.Time `json:"created"`
-	Seen    time.Time `json:"seen" doc:"When one of its devices got tokens last."`
+	Seen    time.Time `json:"seen" doc:"When tokens were last issued to one of the account's devices."`
 }
 
 // Organisation is an organisation.
 type Organisation struct {
-	Domain      string    `json:"domain" doc:"Its name for ever: it stands in the URLs of keys."`
+	Domain      string    `json:"domain" doc:"Permanent name of the organisation, used in key URIs."`
 	Name        string    `json:"name"`
-	MailDomains []string  `json:"mailDomains" nullable:"false" doc:"* stands for every domain that no organisation has."`
+	MailDomains []string  `json:"mailDomains" nullable:"false" doc:"Mail domains of the organisation. * matches every domain that no other organisation has."`
 	Created     time.Time `json:"created"`
-	Claim       string    `json:"claim,omitempty" doc:"The code for the first account, as long as there is none. For operators."`
+	Claim       string    `json:"claim,omitempty" doc:"Claim code for the first account. Shown to operators until that account exists."`
 }
 
 // Invitation lets somebody make an account.
@@ -108,7 +108,7 @@ type Invitation struct {
 	ID      string    `json:"id"`
 	Email   string    `json:"email"`
 	Roles   []string  `json:"roles" nullable:"false"`
-	Code    string    `json:"code,omitempty" doc:"Shown once."`
+	Code    string    `json:"code,omitempty" doc:"Returned only on creation."`
 	Expires time.Time `json:"expires"`
 }
 
@@ -125,7 +125,7 @@ type Record struct {
 	Event   string    `json:"event"`
 	Outcome string    `json:"outcome" enum:"done,refused"`
 	Reason  string    `json:"reason"`
-	Actor   string    `json:"actor" doc:"Id of a user, or operator."`
+	Actor   string    `json:"actor" doc:"A user ID, or operator."`
 	Device  string    `json:"device"`
 	Object  string    `json:"object"`
 }

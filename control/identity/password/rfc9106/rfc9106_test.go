@@ -1,5 +1,6 @@
-// Package rfc9106 runs the test vector of RFC 9106 §5.3. It has a secret and associated data, which golang.org/x/crypto/argon2 takes
-// inside only; so the test reaches inside.
+// Package rfc9106 runs the test vector of RFC 9106 §5.3. The vector uses a secret and associated
+// data, which golang.org/x/crypto/argon2 accepts only internally, so the test links to its
+// unexported function.
 package rfc9106
 
 import (
