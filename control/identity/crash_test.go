@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -66,9 +67,9 @@ func work(ctx context.Context, database string) error {
 
 // What a killed service has acknowledged is there: accounts, sessions, and that some were ended (row AV5).
 func TestKilledAmidWrites(t *testing.T) {
-	rounds := 5
-	if testing.Short() {
-		rounds = 2
+	rounds := 2
+	if suite.Selected(suite.Storage) {
+		rounds = 5
 	}
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) { killed(t, e, rounds) })
 }

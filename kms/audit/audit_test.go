@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -139,8 +140,8 @@ func TestVerifyFindsWhatWasDone(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		for _, test := range tests {
 			t.Run(test.name, func(t *testing.T) {
-				if e == storetest.Postgres && testing.Short() {
-					t.Skip("SQLite shows it")
+				if e == storetest.Postgres {
+					suite.Require(t, suite.Storage)
 				}
 				s, _, l := start(t, e.Fresh(t))
 				appendRows(t, s, l, "a", 6)

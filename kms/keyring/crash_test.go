@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -91,18 +92,16 @@ func digest(k wire.Key) string { return fmt.Sprintf("%x", sha256.Sum256(k.Materi
 
 // What a killed KMS has acknowledged is there: keys, removals, and each row of the audit; a rotation it died in goes on (rows R4, R7, AU1).
 func TestKilledAmidWrites(t *testing.T) {
-	rounds := 5
-	if testing.Short() {
-		rounds = 2
+	rounds := 2
+	if suite.Selected(suite.Storage) {
+		rounds = 5
 	}
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) { killed(t, e, rounds) })
 }
 
 // The same, long.
 func TestSoakKilledAmidWrites(t *testing.T) {
-	if os.Getenv("SOTTO_SOAK") == "" {
-		t.Skip("SOTTO_SOAK is not set")
-	}
+	suite.Require(t, suite.Soak)
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) { killed(t, e, 50) })
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -27,9 +28,7 @@ func TestFailover(t *testing.T) {
 
 // TestSoakPatroni is the same with three nodes under Patroni, which find the new leader themselves.
 func TestSoakPatroni(t *testing.T) {
-	if os.Getenv("SOTTO_SOAK") == "" {
-		t.Skip("SOTTO_SOAK is not set")
-	}
+	suite.Require(t, suite.Soak)
 	if _, err := exec.LookPath("patroni"); err != nil {
 		t.Skipf("scripts/deps.sh soak brings it: %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -197,9 +198,7 @@ func fromMemory(r *rig) (n int) {
 
 // The same while the database is killed and comes back, several times: what is remembered never wins over a removal (row R4).
 func TestHistoryThroughFailures(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a server of its own: not in the quick part")
-	}
+	suite.Require(t, suite.Storage)
 	pg := server(t)
 	r := start(t, pg.DSN("postgres"), func(c *keyring.Config) { c.Hurry, c.Patience = 200*time.Millisecond, 400*time.Millisecond })
 	space := r.space(user("alice"), wire.NewResource{})

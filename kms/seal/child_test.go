@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
 
@@ -118,9 +119,9 @@ func TestKilledWhileRotating(t *testing.T) {
 		if err := b.Seal(); err != nil {
 			t.Fatal(err)
 		}
-		broken, rounds := 0, 4
-		if testing.Short() {
-			rounds = 2
+		broken, rounds := 0, 2
+		if suite.Selected(suite.Storage) {
+			rounds = 4
 		}
 		for round := 0; round < rounds || broken == 0 && round < 50; round++ { // a rotation may end before the kill comes
 			cmd, lines := start(t, "rotate", database, file, "")
