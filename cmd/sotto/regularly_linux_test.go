@@ -79,7 +79,7 @@ func TestRegularBackups(t *testing.T) {
 			t.Errorf("nothing of %s in the metrics or in:\n%s", of, found)
 		}
 	}
-	if strings.Contains(found, "none yet in") || strings.Count(found, "restored for trial on") != 3 {
+	if strings.Contains(found, "none yet in") || strings.Count(found, "verified by a test restore on") != 3 {
 		t.Errorf("doctor:\n%s", found)
 	}
 }

@@ -1,10 +1,8 @@
-// Package doctor looks at a machine before, or while, an appliance runs on
-// it, and says in one line each what is well, what will bite later, and what
-// stops it, with what to do.
+// Package doctor checks whether a host is fit to run the appliance.
 //
-// It changes nothing, asks nobody outside the machine, and judges a
-// configuration only by what the machine makes of it; whether the file itself
-// is sound is the business of package config.
+// Call [Examine] and show the result with [Print]. Each check yields a status, a finding and, if
+// something is wrong, a remedy. The checks change nothing and contact no other host. Package config
+// validates the configuration file itself.
 package doctor
 
 import (
@@ -122,6 +120,7 @@ func Examine(cfg Config) []Line {
 	add("data folder", dataFolder(cfg))
 	add("https port", tcpPort(cfg, cfg.Config.Server.Listen, "server.listen"))
 	add("admin port", tcpPort(cfg, cfg.Config.Server.AdminListen, "server.admin_listen"), adminScope(cfg.Config.Server.AdminListen))
+	add("local access", checkLoopbackTrust(cfg.Config.Server))
 	media, mediaErr := cfg.Machine.OpenMedia(cfg.Config.Media)
 	add("media port", mediaPort(cfg, media, mediaErr))
 	if mediaErr == nil || cfg.RunningPID != 0 {
@@ -173,13 +172,13 @@ func clock(now time.Time, synchronised bool, err error) Line {
 	shown := now.UTC().Format(time.RFC3339)
 	switch {
 	case now.Before(sane):
-		return Line{Status: Fail, Found: shown + " lies in the past", Do: "set the clock: certificates and tokens are refused otherwise"}
+		return Line{Status: Fail, Found: shown + " is in the past", Do: "set the clock, or certificates and tokens will be rejected"}
 	case err != nil:
-		return Line{Status: OK, Found: shown + "; the kernel does not say whether it is kept right"}
+		return Line{Status: OK, Found: shown + "; synchronization status unknown"}
 	case !synchronised:
-		return Line{Status: Warn, Found: shown + ", not synchronised", Do: "run chrony, systemd-timesyncd or another NTP client: tokens live for minutes only"}
+		return Line{Status: Warn, Found: shown + ", not synchronized", Do: "run chrony, systemd-timesyncd or another NTP client: some tokens are valid for only a few minutes"}
 	}
-	return Line{Status: OK, Found: shown + ", synchronised"}
+	return Line{Status: OK, Found: shown + ", synchronized"}
 }
 
 func dataFolder(cfg Config) Line {
@@ -188,20 +187,20 @@ func dataFolder(cfg Config) Line {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		if err := cfg.Machine.Files().Creatable(dir); err != nil {
-			return Line{Status: Fail, Found: dir + " cannot be made: " + err.Error(), Do: "make it yourself, or name another with -data or server.data_dir"}
+			return Line{Status: Fail, Found: dir + " cannot be created: " + err.Error(), Do: "create it, or choose another with -data or server.data_dir"}
 		}
-		return Line{Status: OK, Found: dir + ", made at the first start"}
+		return Line{Status: OK, Found: dir + ", will be created at the first start"}
 	case err != nil:
-		return Line{Status: Fail, Found: err.Error(), Do: "name another folder with -data or server.data_dir"}
+		return Line{Status: Fail, Found: err.Error(), Do: "choose another directory with -data or server.data_dir"}
 	case !mode.IsDir():
-		return Line{Status: Fail, Found: dir + " is no folder", Do: "name another with -data or server.data_dir"}
+		return Line{Status: Fail, Found: dir + " is not a directory", Do: "choose another with -data or server.data_dir"}
 	}
 	if err := cfg.Machine.Files().Creatable(dir); err != nil {
-		return Line{Status: Fail, Found: dir + " cannot be written: " + err.Error(), Do: "run as its owner, or name another with -data or server.data_dir"}
+		return Line{Status: Fail, Found: dir + " is not writable: " + err.Error(), Do: "run as its owner, or choose another with -data or server.data_dir"}
 	}
 	// Services with users of their own pass through it (mode 0711) and see nothing.
 	if mode.Perm()&0o066 != 0 {
-		return Line{Status: Warn, Found: fmt.Sprintf("%s is open to others (mode %04o)", dir, mode.Perm()), Do: "chmod go-rw " + dir + ": keys and tokens lie in it"}
+		return Line{Status: Warn, Found: fmt.Sprintf("%s is accessible to other users (mode %04o)", dir, mode.Perm()), Do: "chmod go-rw " + dir + ": it holds keys and tokens"}
 	}
 	return Line{Status: OK, Found: dir}
 }
@@ -212,7 +211,7 @@ func tcpPort(cfg Config, addr, key string) Line {
 	case err == nil:
 		return Line{Status: OK, Found: addr + " is free"}
 	case cfg.RunningPID != 0 && errors.Is(err, syscall.EADDRINUSE):
-		return Line{Status: OK, Found: fmt.Sprintf("%s is held by the appliance itself (process %d)", addr, cfg.RunningPID)}
+		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running appliance (process %d)", addr, cfg.RunningPID)}
 	}
 	return portTrouble(addr, key, "ss -ltnp", err)
 }
@@ -221,11 +220,11 @@ func portTrouble(addr, key, who string, err error) Line {
 	do := "choose another with " + key
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		do = "`" + who + "` shows who holds it; stop that, or " + do
+		do = "`" + who + "` shows the process that uses it; stop that process, or " + do
 	case errors.Is(err, syscall.EACCES):
 		do = "ports below 1024 need root or CAP_NET_BIND_SERVICE; or " + do
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		do = "this machine does not hold the address; " + do
+		do = "the address is not assigned to this host; " + do
 	}
 	return Line{Status: Fail, Found: addr + ": " + err.Error(), Do: do}
 }
@@ -237,27 +236,40 @@ func adminScope(addr string) Line {
 	if strings.HasPrefix(addr, "localhost:") || err == nil && (ap.Addr().IsLoopback() || ap.Addr().IsPrivate()) {
 		return Line{}
 	}
-	return Line{Status: Warn, Found: addr + " can be reached from outside", Do: "keep server.admin_listen on loopback or an inside network; metrics need no token"}
+	return Line{Status: Warn, Found: addr + " may be reachable from other networks", Do: "keep server.admin_listen on loopback or a private network; metrics need no token"}
+}
+
+// checkLoopbackTrust warns if requests from this host need no token, because a reverse proxy can
+// make every request look like one.
+func checkLoopbackTrust(s config.Server) Line {
+	if !s.LoopbackTrusted() {
+		return Line{Status: OK, Found: "requests from this host need a token or an account to create meetings"}
+	}
+	do := "if you use one, set server.url to its public address"
+	if s.TrustLoopback {
+		do = "if you use one, remove server.trust_loopback and set server.url to its public address"
+	}
+	return Line{Status: Warn, Found: "requests from this host can create meetings without a token; behind a reverse proxy on this host, so can every visitor", Do: do}
 }
 
 func mediaPort(cfg Config, m Media, err error) Line {
 	port := fmt.Sprintf("%d/udp", cfg.Config.Media.Port)
 	switch {
 	case err == nil && m.Family == "ipv4":
-		return Line{Status: Warn, Found: port + " is free, but over IPv4 only", Do: "turn IPv6 on in the kernel if participants may come over it"}
+		return Line{Status: Warn, Found: port + " is free, IPv4 only", Do: "enable IPv6 in the kernel if participants connect over IPv6"}
 	case err == nil:
 		return Line{Status: OK, Found: port + " is free"}
 	case cfg.RunningPID != 0 && errors.Is(err, syscall.EADDRINUSE):
-		return Line{Status: OK, Found: fmt.Sprintf("%s is held by the appliance itself (process %d)", port, cfg.RunningPID)}
+		return Line{Status: OK, Found: fmt.Sprintf("%s is in use by the running appliance (process %d)", port, cfg.RunningPID)}
 	}
 	return portTrouble(port, "media.port", "ss -lunp", err)
 }
 
 func buffers(asked config.Media, m Media) Line {
 	if m.ReceiveBuffer == 0 && m.SendBuffer == 0 {
-		return Line{Status: OK, Found: "the system does not say what it grants"}
+		return Line{Status: OK, Found: "the system does not report the buffer sizes"}
 	}
-	found := fmt.Sprintf("%s to receive, %s to send", size(m.ReceiveBuffer), size(m.SendBuffer))
+	found := fmt.Sprintf("receive %s, send %s", size(m.ReceiveBuffer), size(m.SendBuffer))
 	var do []string
 	if m.ReceiveBuffer < asked.ReceiveBuffer {
 		do = append(do, fmt.Sprintf("sysctl -w net.core.rmem_max=%d", asked.ReceiveBuffer))
@@ -267,8 +279,8 @@ func buffers(asked config.Media, m Media) Line {
 	}
 	if len(do) > 0 {
 		return Line{
-			Status: Warn, Found: found + fmt.Sprintf(", of %s and %s asked", size(asked.ReceiveBuffer), size(asked.SendBuffer)),
-			Do: strings.Join(do, " && ") + ": bursts are lost otherwise",
+			Status: Warn, Found: found + fmt.Sprintf("; requested %s and %s", size(asked.ReceiveBuffer), size(asked.SendBuffer)),
+			Do: strings.Join(do, " && ") + ": small buffers drop packets in bursts",
 		}
 	}
 	return Line{Status: OK, Found: found}
@@ -287,17 +299,17 @@ func size(n int) string {
 func offload(m Media) Line {
 	switch {
 	case m.GSO && m.GRO:
-		return Line{Status: OK, Found: "segmentation offload both ways (GSO, GRO)"}
+		return Line{Status: OK, Found: "GSO and GRO are available"}
 	case m.GSO:
-		return Line{Status: Warn, Found: "GSO, but no GRO", Do: "Linux 5.0 or later takes several datagrams at a time; without it each costs more"}
+		return Line{Status: Warn, Found: "GSO, but no GRO", Do: "use Linux 5.0 or later: GRO lowers the CPU cost of receiving"}
 	}
-	return Line{Status: Warn, Found: "no GSO", Do: "Linux 4.18 or later sends several datagrams at a time; without it each costs more"}
+	return Line{Status: Warn, Found: "no GSO", Do: "use Linux 4.18 or later: GSO lowers the CPU cost of sending"}
 }
 
 func addresses(cfg Config) []Line {
 	all, err := cfg.Machine.Addresses()
 	if err != nil {
-		return []Line{{Status: Fail, Found: err.Error(), Do: "the appliance has to know its addresses to offer them"}}
+		return []Line{{Status: Fail, Found: err.Error(), Do: "allow the appliance to list the network interfaces: it offers their addresses as ICE candidates"}}
 	}
 	var offered, public []string
 	for _, a := range all {
@@ -313,11 +325,11 @@ func addresses(cfg Config) []Line {
 	public = append(public, cfg.Config.Media.PublicAddresses...)
 	switch {
 	case len(offered) == 0 && len(cfg.Config.Media.PublicAddresses) == 0:
-		return []Line{{Status: Warn, Found: "loopback only", Do: "connect a network: Firefox does not reach a server that is on loopback only, and nobody else does"}}
+		return []Line{{Status: Warn, Found: "loopback only", Do: "connect a network interface: other hosts cannot connect, and Firefox does not use loopback candidates"}}
 	case len(public) == 0:
 		return []Line{{
-			Status: Warn, Found: strings.Join(offered, ", ") + ": private ones only",
-			Do: "fine inside; for participants elsewhere forward the media port and name the outer address in media.public_addresses",
+			Status: Warn, Found: strings.Join(offered, ", ") + ": private addresses only",
+			Do: "for participants outside this network, forward the media port and add the public address to media.public_addresses",
 		}}
 	}
 	return []Line{{Status: OK, Found: strings.Join(append(offered, cfg.Config.Media.PublicAddresses...), ", ")}}
@@ -331,7 +343,7 @@ func certificate(cfg Config, now time.Time) []Line {
 	leaf, err := cfg.Machine.Files().Certificate(cfg.Config.TLS, cfg.DataDir)
 	switch {
 	case !own && errors.Is(err, fs.ErrNotExist):
-		return []Line{{Status: OK, Found: "self-signed, made at the first start; browsers ask once"}}
+		return []Line{{Status: OK, Found: "self-signed, will be created at the first start; browsers show a warning"}}
 	case err != nil:
 		return []Line{{Status: Fail, Found: err.Error(), Do: "tls.cert_file and tls.key_file must hold a chain and its key in PEM"}}
 	}
@@ -339,26 +351,26 @@ func certificate(cfg Config, now time.Time) []Line {
 	lines := []Line{}
 	switch {
 	case now.After(leaf.NotAfter) && !own:
-		lines = append(lines, Line{Status: OK, Found: "self-signed, ended on " + until + ", made anew at the next start"})
+		lines = append(lines, Line{Status: OK, Found: "self-signed, expired on " + until + ", will be replaced at the next start"})
 	case now.After(leaf.NotAfter):
-		lines = append(lines, Line{Status: Fail, Found: "ended on " + until, Do: "renew it; the appliance takes the new files over by itself"})
+		lines = append(lines, Line{Status: Fail, Found: "expired on " + until, Do: "renew it; the appliance reloads the files automatically"})
 	case now.Before(leaf.NotBefore):
-		lines = append(lines, Line{Status: Fail, Found: "begins on " + leaf.NotBefore.UTC().Format("2006-01-02"), Do: "look at the clock, or take another certificate"})
+		lines = append(lines, Line{Status: Fail, Found: "not valid before " + leaf.NotBefore.UTC().Format("2006-01-02"), Do: "check the clock, or use another certificate"})
 	case own && now.After(leaf.NotAfter.Add(-14*24*time.Hour)):
-		lines = append(lines, Line{Status: Warn, Found: "ends on " + until, Do: "renew it; the appliance takes the new files over by itself"})
+		lines = append(lines, Line{Status: Warn, Found: "expires on " + until, Do: "renew it; the appliance reloads the files automatically"})
 	case !own:
-		lines = append(lines, Line{Status: OK, Found: "self-signed, until " + until + "; browsers ask once"})
+		lines = append(lines, Line{Status: OK, Found: "self-signed, valid until " + until + "; browsers show a warning"})
 	default:
-		lines = append(lines, Line{Status: OK, Found: leaf.Subject.String() + ", until " + until})
+		lines = append(lines, Line{Status: OK, Found: leaf.Subject.String() + ", valid until " + until})
 	}
 	if u, err := url.Parse(cfg.Config.Server.URL); err == nil && u.Hostname() != "" {
 		// VerifyHostname takes addresses with or without brackets.
 		if err := leaf.VerifyHostname(u.Hostname()); err != nil {
-			do := "take a certificate for " + u.Hostname()
+			do := "use a certificate for " + u.Hostname()
 			if !own {
-				do = "made anew at the next start"
+				do = "restart the appliance to replace it"
 			}
-			lines = append(lines, Line{Status: Warn, Found: "does not stand for server.url: " + err.Error(), Do: do})
+			lines = append(lines, Line{Status: Warn, Found: "does not match server.url: " + err.Error(), Do: do})
 		}
 	}
 	return lines
@@ -371,7 +383,7 @@ func openFiles(cfg Config) Line {
 	want := uint64(cfg.Config.Media.MaxSessions) + 256
 	switch {
 	case err != nil:
-		return Line{Status: OK, Found: "the system does not say its limit"}
+		return Line{Status: OK, Found: "the system does not report the limit"}
 	case limit < want:
 		return Line{Status: Warn, Found: fmt.Sprintf("limit %d", limit), Do: fmt.Sprintf("raise it to %d (ulimit -n, or LimitNOFILE= in systemd), or lower media.max_sessions", want)}
 	}
@@ -384,7 +396,7 @@ func steering(s Steering) Line {
 	case s.Name == "":
 		return Line{}
 	case s.Why != "":
-		return Line{Status: OK, Found: s.Name + ", which has room for some 1500 clients at a time: " + s.Why}
+		return Line{Status: OK, Found: s.Name + ", limited to about 1500 concurrent clients: " + s.Why}
 	}
 	return Line{Status: OK, Found: s.Name}
 }
@@ -396,11 +408,11 @@ func turnEngine(e *Engine) Line {
 	case e == nil:
 		return Line{}
 	case e.Name == "":
-		return Line{Status: Fail, Found: "not to be had: " + e.Why, Do: allow + "; or let turn.engine be auto"}
+		return Line{Status: Fail, Found: "unavailable: " + e.Why, Do: allow + "; or set turn.engine to auto"}
 	case e.Wanted == config.EngineOff || e.Wanted == config.EngineBatch && e.Why == "":
-		return Line{Status: OK, Found: e.Name + ", as turn.engine wants it"}
+		return Line{Status: OK, Found: e.Name + ", as set in turn.engine"}
 	case len(e.Interfaces) == 0:
-		return Line{Status: Warn, Found: e.Name + ", not the kernel: " + e.Why, Do: allow + ", so that packets are relayed in the kernel; or let turn.engine be batch"}
+		return Line{Status: Warn, Found: e.Name + ", kernel relay unavailable: " + e.Why, Do: allow + ", so that packets are relayed in the kernel; or set turn.engine to batch"}
 	case e.Why != "":
 		return Line{Status: OK, Found: fmt.Sprintf("%s on %s; not on all interfaces: %s", e.Name, strings.Join(e.Interfaces, ", "), e.Why)}
 	}
@@ -412,25 +424,25 @@ func service(s Service) Line {
 	if s.Why == nil {
 		return Line{Status: OK, Found: "ready"}
 	}
-	return Line{Status: Warn, Found: "not ready: " + strings.ReplaceAll(s.Why.Error(), "\n", "; "), Do: "the log of the appliance has its lines, marked process=" + s.Name}
+	return Line{Status: Warn, Found: "not ready: " + strings.ReplaceAll(s.Why.Error(), "\n", "; "), Do: "see the appliance's log lines with process=" + s.Name}
 }
 
 func regularBackup(b Backup, now time.Time) Line {
 	last := "none yet in " + b.To
 	if !b.Made.IsZero() {
-		last = "last one on " + b.Made.Format(time.RFC3339) + " in " + b.To
+		last = "last backup at " + b.Made.Format(time.RFC3339) + " in " + b.To
 	}
 	switch {
 	case b.Doubt != "":
-		return Line{Status: Warn, Found: last + "; one could not be restored: " + b.Doubt, Do: "look after that place, or name another in backup.to; the appliance goes on with new full backups, and removes no old ones"}
+		return Line{Status: Warn, Found: last + "; the test restore failed: " + b.Doubt, Do: "repair the destination or change backup.to; until a test restore succeeds, no old backups are removed"}
 	case b.Why != "":
-		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "see that the place can be reached and written to; it is tried again by itself"}
+		return Line{Status: Warn, Found: last + ": " + b.Why, Do: "make sure that the destination is reachable and writable; the backup is retried automatically"}
 	case now.Sub(b.Made) > 3*b.Every:
-		return Line{Status: Warn, Found: last, Do: "backups are made while the appliance runs: start it"}
+		return Line{Status: Warn, Found: last, Do: "start the appliance: backups are made only while it runs"}
 	case b.Proved.IsZero():
 		return Line{Status: OK, Found: last}
 	}
-	return Line{Status: OK, Found: last + ", restored for trial on " + b.Proved.Format(time.DateOnly)}
+	return Line{Status: OK, Found: last + ", verified by a test restore on " + b.Proved.Format(time.DateOnly)}
 }
 
 // Print writes the lines as a table, what to do below each.

@@ -97,17 +97,17 @@ func TestExamine(t *testing.T) {
 		want []string // "status check: part of found → part of do", for lines that are not ok, or are asked for
 	}{
 		{"all well", func(*healthy, *Config) {}, nil},
-		{"clock not synchronised", func(m *healthy, _ *Config) { m.synchronised = false }, []string{"warn clock: not synchronised → NTP"}},
+		{"clock not synchronised", func(m *healthy, _ *Config) { m.synchronised = false }, []string{"warn clock: not synchronized → NTP"}},
 		{"clock unknown", func(m *healthy, _ *Config) { m.clockErr = errors.New("no") }, nil},
-		{"clock never set", func(m *healthy, _ *Config) { m.now = time.Unix(0, 0) }, []string{"fail clock: lies in the past → set the clock"}},
+		{"clock never set", func(m *healthy, _ *Config) { m.now = time.Unix(0, 0) }, []string{"fail clock: is in the past → set the clock"}},
 		{"no data folder yet", func(m *healthy, _ *Config) { m.modeErr = fs.ErrNotExist }, nil},
 		{
 			"data folder cannot be made",
 			func(m *healthy, _ *Config) { m.modeErr, m.createErr = fs.ErrNotExist, syscall.EACCES },
-			[]string{"fail data folder: cannot be made → -data"},
+			[]string{"fail data folder: cannot be created → -data"},
 		},
-		{"data folder of another", func(m *healthy, _ *Config) { m.createErr = syscall.EACCES }, []string{"fail data folder: cannot be written → owner"}},
-		{"data folder is a file", func(m *healthy, _ *Config) { m.mode = 0o600 }, []string{"fail data folder: is no folder → -data"}},
+		{"data folder of another", func(m *healthy, _ *Config) { m.createErr = syscall.EACCES }, []string{"fail data folder: is not writable → owner"}},
+		{"data folder is a file", func(m *healthy, _ *Config) { m.mode = 0o600 }, []string{"fail data folder: is not a directory → -data"}},
 		{"data folder open to others", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o755 }, []string{"warn data folder: mode 0755 → chmod go-rw"}},
 		{"data folder that services pass through", func(m *healthy, _ *Config) { m.mode = fs.ModeDir | 0o711 }, nil},
 		{
@@ -123,8 +123,8 @@ func TestExamine(t *testing.T) {
 				}
 			},
 			[]string{
-				"warn backup of core: no route → tried again", "warn backup of kms: damaged → another in backup.to",
-				"warn backup of kms: last one on → start it", "warn backup of identity: none yet in /a → start it",
+				"warn backup of core: no route → retried", "warn backup of kms: damaged → change backup.to",
+				"warn backup of kms: last backup at → start the appliance", "warn backup of identity: none yet in /a → start the appliance",
 			},
 		},
 		{
@@ -161,15 +161,17 @@ func TestExamine(t *testing.T) {
 				c.Config.Server.Listen = "203.0.113.77:443"
 				m.tcp = map[string]error{"203.0.113.77:443": wrap(syscall.EADDRNOTAVAIL)}
 			},
-			[]string{"fail https port: cannot assign → does not hold the address"},
+			[]string{"fail https port: cannot assign → not assigned to this host"},
 		},
-		{"admin for all", func(_ *healthy, c *Config) { c.Config.Server.AdminListen = ":8444" }, []string{"warn admin port: reached from outside → loopback"}},
+		{"admin for all", func(_ *healthy, c *Config) { c.Config.Server.AdminListen = ":8444" }, []string{"warn admin port: reachable from other networks → loopback"}},
+		{"no public URL", func(_ *healthy, c *Config) { c.Config.Server.URL = "" }, []string{"warn local access: reverse proxy → set server.url"}},
+		{"loopback trusted", func(_ *healthy, c *Config) { c.Config.Server.TrustLoopback = true }, []string{"warn local access: reverse proxy → remove server.trust_loopback"}},
 		{"admin inside", func(_ *healthy, c *Config) { c.Config.Server.AdminListen = "10.0.0.1:8444" }, nil},
 		{"IPv4 only", func(m *healthy, _ *Config) { m.media.Family = "ipv4" }, []string{"warn media port: IPv4 only → IPv6"}},
 		{
 			"small buffers",
 			func(m *healthy, _ *Config) { m.media.ReceiveBuffer, m.media.SendBuffer = 212992, 212992 },
-			[]string{"warn udp buffers: 208 KiB to receive, 208 KiB to send, of 4 MiB → net.core.rmem_max=4194304 && sysctl -w net.core.wmem_max=4194304"},
+			[]string{"warn udp buffers: receive 208 KiB, send 208 KiB; requested 4 MiB → net.core.rmem_max=4194304 && sysctl -w net.core.wmem_max=4194304"},
 		},
 		{
 			"small buffers of a running one",
@@ -226,7 +228,7 @@ func TestExamine(t *testing.T) {
 				c.Config.Server.URL = "https://meet.example.org"
 				m.leaf, m.leafErr = leaf(t, "www.example.org", noon.Add(-day), noon.Add(60*day)), nil
 			},
-			[]string{"warn certificate: does not stand for server.url → take a certificate for meet.example.org"},
+			[]string{"warn certificate: does not match server.url → use a certificate for meet.example.org"},
 		},
 		{
 			"own certificate about to end",
@@ -234,7 +236,7 @@ func TestExamine(t *testing.T) {
 				c.Config.TLS = config.TLS{CertFile: "c", KeyFile: "k"}
 				m.leaf, m.leafErr = leaf(t, "x", noon.Add(-day), noon.Add(5*day)), nil
 			},
-			[]string{"warn certificate: ends on 2030-01-06 → renew"},
+			[]string{"warn certificate: expires on 2030-01-06 → renew"},
 		},
 		{
 			"own certificate ended",
@@ -242,7 +244,7 @@ func TestExamine(t *testing.T) {
 				c.Config.TLS = config.TLS{CertFile: "c", KeyFile: "k"}
 				m.leaf, m.leafErr = leaf(t, "x", noon.Add(-9*day), noon.Add(-day)), nil
 			},
-			[]string{"fail certificate: ended on 2029-12-31 → renew"},
+			[]string{"fail certificate: expired on 2029-12-31 → renew"},
 		},
 		{
 			"certificate of the future",
@@ -250,7 +252,7 @@ func TestExamine(t *testing.T) {
 				c.Config.TLS = config.TLS{CertFile: "c", KeyFile: "k"}
 				m.leaf, m.leafErr = leaf(t, "x", noon.Add(day), noon.Add(9*day)), nil
 			},
-			[]string{"fail certificate: begins on 2030-01-02 → clock"},
+			[]string{"fail certificate: not valid before 2030-01-02 → clock"},
 		},
 		{
 			"self-signed ended",
@@ -273,12 +275,12 @@ func TestExamine(t *testing.T) {
 			func(_ *healthy, c *Config) {
 				c.Engine = &Engine{Wanted: "auto", Name: "batch", Why: "operation not permitted"}
 			},
-			[]string{"warn turn engine: batch, not the kernel: operation not permitted → CAP_BPF"},
+			[]string{"warn turn engine: batch, kernel relay unavailable: operation not permitted → CAP_BPF"},
 		},
 		{
 			"relay by the kernel or not at all",
 			func(_ *healthy, c *Config) { c.Engine = &Engine{Wanted: "tcx", Why: "operation not permitted"} },
-			[]string{"fail turn engine: not to be had: operation not permitted → turn.engine"},
+			[]string{"fail turn engine: unavailable: operation not permitted → turn.engine"},
 		},
 		{"few open files", func(m *healthy, _ *Config) { m.openFiles = 1024 }, []string{"warn open files: limit 1024 → raise it to 2256"}},
 	}
@@ -286,6 +288,7 @@ func TestExamine(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			m := newHealthy()
 			cfg := Config{Config: config.Default(), DataDir: "/srv/sotto", Machine: m}
+			cfg.Config.Server.URL = "https://x"
 			tt.ill(m, &cfg)
 			lines := Examine(cfg)
 			var ill []Line

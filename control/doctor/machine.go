@@ -126,7 +126,7 @@ func (localFiles) Certificate(files config.TLS, dataDir string) (*x509.Certifica
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, fmt.Errorf("doctor: %s holds no PEM", name)
+		return nil, fmt.Errorf("doctor: %s contains no PEM data", name)
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-var errUnknown = errors.New("doctor: not known on this system")
+var errUnknown = errors.New("doctor: not supported on this system")
 
 func clockSynchronised() (bool, error) { return false, errUnknown }
 
