@@ -175,7 +175,7 @@ func (k *keeper) admit(of session, more int) {
 		err = k.guard.Forget(of.client, of.server)
 	}
 	if err != nil && k.server.counters.unguarded.Add(1) == 1 {
-		k.server.log.Warn("the guard takes a client for a stranger, or the other way round", "client", of.client, "err", err)
+		k.server.log.Warn("cannot update the packet filter's list of clients", "client", of.client, "err", err)
 	}
 }
 
@@ -227,11 +227,11 @@ func (k *keeper) give(c *channel) {
 		s.offloaded.Add(1)
 	case errors.Is(err, relay.ErrFull):
 		if s.counters.full.Add(1) == 1 {
-			s.log.Warn("no room for more channels in the engine", "engine", k.to.Engine(), "err", err)
+			s.log.Warn("relay engine is full; the server relays further channels itself", "engine", k.to.Engine(), "err", err)
 		}
 	default:
 		if s.counters.notTaken.Add(1) == 1 || errors.Is(err, relay.ErrInterface) && s.counters.noInterface.Add(1) == 1 {
-			s.log.Info("a channel stays with the server", "engine", k.to.Engine(), "relayed", c.flow.Relayed, "peer", c.flow.Peer, "err", err)
+			s.log.Info("channel not offloaded; the server relays it itself", "engine", k.to.Engine(), "relayed", c.flow.Relayed, "peer", c.flow.Peer, "err", err)
 		}
 	}
 	c.of.mu.Lock()

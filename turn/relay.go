@@ -17,9 +17,9 @@ import (
 )
 
 var (
-	errNoRoom = errors.New("turn: the quota is reached")
-	errNoPort = errors.New("turn: no port is free")
-	errFamily = errors.New("turn: no address of that family")
+	errNoRoom = errors.New("turn: allocation quota reached")
+	errNoPort = errors.New("turn: no free relay port")
+	errFamily = errors.New("turn: no relay address of the requested family")
 )
 
 // relays opens relayed addresses for the library.

@@ -21,5 +21,5 @@ func buffers(c *net.UDPConn, size int) {
 }
 
 func share(string, string, syscall.RawConn) error {
-	return errors.New("turn: no TCP allocations on this system")
+	return errors.New("turn: TCP allocations are not supported on this system")
 }

@@ -205,7 +205,7 @@ func (st *stream) next() ([]byte, error) {
 	}
 }
 
-var errFrame = errors.New("turn: not a frame of TURN")
+var errFrame = errors.New("turn: invalid STUN or ChannelData frame")
 
 // more reads what has come. A client without an allocation has to get one before long.
 func (st *stream) more() error {

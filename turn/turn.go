@@ -1,13 +1,15 @@
-// Package turn is the TURN server: RFC 8656 over UDP, TCP, TLS and DTLS, with TCP allocations (RFC 6062).
+// Package turn implements a TURN server (RFC 8656) over UDP, TCP, TLS and DTLS, with TCP
+// allocations (RFC 6062).
 //
-// pion/turn keeps allocations, permissions and channels. In front of it stands a stage of this package, which authenticates every
-// request, checks every peer, and hands on only what it has signed itself: what a stranger writes never gets further, and what the
-// library lacks is done here. Who relays the packets of a bound channel is the business of an [Offloader]; the server relays
-// whatever that does not take.
-//
-// It promises that permissions, lifetimes, quotas and limits hold whoever relays; that a flow is taken from the Offloader before the
-// server forgets it; and that Close returns when everything it opened is closed. It opens no listener by itself: cmd hands it the
-// sockets, its own and those of ports that carry other things beside TURN.
+// Call [New] with open sockets and listeners; the package opens no listener itself. pion/turn keeps
+// allocations, permissions and channels. A front end authenticates every request, checks every peer
+// address and adds the features that pion/turn lacks, so unauthenticated input never reaches
+// pion/turn. An [Offloader] relays the packets of bound channels; the server relays the rest. It
+// guarantees that:
+//   - permissions, lifetimes, quotas and limits hold whichever of the two relays a flow;
+//   - a flow is removed from the Offloader before the server forgets it;
+//   - no request makes a listener wait for a peer;
+//   - Close returns once everything that the server opened is closed.
 package turn
 
 import (
@@ -153,7 +155,7 @@ func (c *Config) defaults() error {
 		return errors.New("turn: Auth and Peers must be set")
 	}
 	if !c.Relay4.IsValid() && !c.Relay6.IsValid() {
-		return errors.New("turn: no address to relay from")
+		return errors.New("turn: no relay address")
 	}
 	if c.FirstPort == 0 {
 		c.FirstPort = 49152
@@ -162,7 +164,7 @@ func (c *Config) defaults() error {
 		c.LastPort = 65535
 	}
 	if c.FirstPort > c.LastPort {
-		return errors.New("turn: the range of ports is empty")
+		return errors.New("turn: the relay port range is empty")
 	}
 	if c.ListenPeers == nil {
 		c.ListenPeers = func(a netip.AddrPort) (net.PacketConn, error) {
@@ -182,7 +184,7 @@ func (c *Config) defaults() error {
 	names := map[string]bool{c.Auth.Realm(): true}
 	for _, r := range c.Realms {
 		if r.Auth == nil || r.Peers == nil || names[r.Auth.Realm()] {
-			return errors.New("turn: a realm must have Auth and Peers of its own, and be there once")
+			return errors.New("turn: each realm needs a unique name and its own Auth and Peers")
 		}
 		names[r.Auth.Realm()] = true
 	}

@@ -1,11 +1,11 @@
-// Package tcpmux lets one TCP port carry several protocols: HTTPS, TURN over TCP and over TLS, and ICE over TCP.
+// Package tcpmux multiplexes HTTPS, TURN over TCP and TLS, and ICE-TCP on one TCP port.
 //
-// It looks at the first bytes of each connection, and again at the first ones inside TLS unless the client has said there by ALPN what it
-// wants: browsers say nothing for TURN. Each protocol has a listener of its own, that accepts what was found to be for it, with nothing
-// read away. It promises that a connection which says too little for too long is closed, that at most so many are looked at at a time,
-// and that Close returns when every goroutine it started is gone.
-//
-// It answers nothing itself and does not know what is behind the listeners.
+// Call [New] and serve each of the Mux's listeners. A connection is classified by its first bytes,
+// and inside TLS by ALPN or, because browsers send no ALPN for TURN, by its first bytes again. The
+// listener's connection still yields those bytes. It guarantees that:
+//   - a connection that cannot be classified in time is closed;
+//   - the number of unclassified connections is bounded, in total and per source;
+//   - Close returns once all its goroutines have ended.
 package tcpmux
 
 import (

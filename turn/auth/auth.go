@@ -1,11 +1,12 @@
-// Package auth decides whose a TURN request is.
+// Package auth authenticates TURN requests.
 //
-// It owns the three kinds of credentials: users of the configuration, time-limited ones that anybody makes who shares a secret with
-// the server, and the tokens of the appliance's own sign-in; and the nonces, which prove their own age.
+// Call [New]. It supports configured users, time-limited credentials derived from a shared secret,
+// and the appliance's own tokens. Nonces are stateless and carry their age. It guarantees that:
+//   - keys cannot be printed or marshalled;
+//   - comparisons take constant time;
+//   - no state is kept per request, so forged nonces and user names cost no memory.
 //
-// It promises that no key can be printed or marshalled, that comparisons take constant time, and that nothing is kept of requests:
-// a nonce or a user name made up by a stranger costs its computation and no memory. It does not read packets from a network, does
-// not count, and does not know what a user may do.
+// Package policy decides what an authenticated user may do.
 package auth
 
 import (
@@ -85,20 +86,20 @@ func New(cfg Config) (*Authority, error) {
 	for _, u := range cfg.Users {
 		u.Name = prepared(u.Name)
 		if u.Name == "" || len(u.Name) > MaxUsername || strings.Contains(u.Name, ":") {
-			return nil, fmt.Errorf("auth: user %q: a name has 1 to %d bytes and no colon", u.Name, MaxUsername)
+			return nil, fmt.Errorf("auth: user %q: the name must be 1 to %d bytes without a colon", u.Name, MaxUsername)
 		}
 		if u.Password.IsZero() {
 			return nil, fmt.Errorf("auth: user %q has no password", u.Name)
 		}
 		if _, twice := a.users[u.Name]; twice {
-			return nil, fmt.Errorf("auth: user %q is there twice", u.Name)
+			return nil, fmt.Errorf("auth: user %q is defined twice", u.Name)
 		}
 		a.users[u.Name] = NewSecret(prepared(*u.Password.text))
 		a.hashes[UserHash(u.Name, cfg.Realm)] = u.Name
 	}
 	for _, s := range cfg.Secrets {
 		if s.IsZero() {
-			return nil, errors.New("auth: an empty shared secret lets everybody in")
+			return nil, errors.New("auth: a shared secret must not be empty")
 		}
 	}
 	return a, nil
@@ -221,11 +222,11 @@ type Credentials struct {
 // Issue makes time-limited credentials for a user, good until expires. It fails without a shared secret.
 func (a *Authority) Issue(user string, expires time.Time) (Credentials, error) {
 	if len(a.cfg.Secrets) == 0 {
-		return Credentials{}, errors.New("auth: issue: there is no shared secret")
+		return Credentials{}, errors.New("auth: issue credentials: no shared secret is configured")
 	}
 	name := strconv.FormatInt(expires.Unix(), 10) + ":" + user
 	if user == "" || len(name) > MaxUsername {
-		return Credentials{}, fmt.Errorf("auth: issue: the user must have 1 to %d bytes", MaxUsername-20)
+		return Credentials{}, fmt.Errorf("auth: issue credentials: the user name must be 1 to %d bytes", MaxUsername-20)
 	}
 	return Credentials{name, a.cfg.Secrets[0].password(name), expires.Truncate(time.Second)}, nil
 }

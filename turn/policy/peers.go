@@ -1,7 +1,8 @@
-// Package policy says what the users of a relay may do: which peers they reach, and how much of the relay they take.
+// Package policy decides which peers TURN users may reach and how much of the relay they may use.
 //
-// It promises that an address which means one of this machine, of its networks or of everybody is refused in whatever form it is
-// written, and that what is counted is bounded in memory. It reads no packets and no clock.
+// It does no I/O and reads no clock. It guarantees that:
+//   - local, private, multicast and broadcast addresses are refused by default in every notation;
+//   - its counters use bounded memory.
 package policy
 
 import (

@@ -178,7 +178,7 @@ func (e *Batch) Add(want Flow) error {
 	f.up.nameLen = putName(&f.up.name, want.Peer)
 	f.down.nameLen = putName(&f.down.name, want.Client)
 	if e.ways[f.upKey] != nil || e.ways[f.downKey] != nil {
-		return fmt.Errorf("%w: another has its client's channel or its peer", ErrUnsupported)
+		return fmt.Errorf("%w: another flow uses the same channel or peer", ErrUnsupported)
 	}
 	e.flows[want] = f
 	peers.flows = append(peers.flows, f)

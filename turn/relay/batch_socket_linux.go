@@ -25,7 +25,7 @@ const (
 	peerMail   = 64
 )
 
-var errUnspecific = errors.New("relay: a socket needs an address of its own, so that packets leave from where they are expected")
+var errUnspecific = errors.New("relay: a socket must be bound to a specific address, not a wildcard")
 
 // socket is one that a shard reads.
 type socket struct {

@@ -92,7 +92,7 @@ func (g *Guard) stand() error {
 	g.Prune()
 	all, err := net.Interfaces()
 	if err != nil {
-		return fmt.Errorf("relay: the interfaces of this machine: %w", err)
+		return fmt.Errorf("relay: list network interfaces: %w", err)
 	}
 	var errs []error
 	media := map[netip.AddrPort]bool{}

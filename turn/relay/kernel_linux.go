@@ -109,7 +109,7 @@ func (e *Kernel) Add(f Flow) error {
 	}
 	slot, ok := e.take()
 	if !ok {
-		return fmt.Errorf("%w: %d are relayed", ErrFull, len(e.flows))
+		return fmt.Errorf("%w: %d flows in use", ErrFull, len(e.flows))
 	}
 	if err := errors.Join(e.kernel.Clear(slot), e.kernel.Clear(slot+1)); err != nil {
 		e.free = append(e.free, slot)

@@ -48,7 +48,7 @@ func newNeighbours(kernel *bpf.Relay, r *routes, most int) (*neighbours, error) 
 	n := &neighbours{kernel: kernel, routes: r, family: a, rows: map[hop]uint32{}, next: 1, most: uint32(most)}
 	m, err := a.ask(unix.GENL_ID_CTRL, unix.GENL_ID_CTRL, 0, attribute([]byte{unix.CTRL_CMD_GETFAMILY, 1, 0, 0}, unix.CTRL_ATTR_FAMILY_NAME, []byte("netdev\x00")))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("relay: ask what network devices can do: %w", err), a.close())
+		return nil, errors.Join(fmt.Errorf("relay: query network device features: %w", err), a.close())
 	}
 	for kind, value := range attributes(m.Data[4:]) {
 		if kind == unix.CTRL_ATTR_FAMILY_ID && len(value) >= 2 {

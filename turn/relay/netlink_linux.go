@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var errNetlink = errors.New("relay: the kernel's answer is not understood")
+var errNetlink = errors.New("relay: unexpected netlink response")
 
 // asker asks the kernel by netlink. Answers are there when the question has been written.
 type asker struct {
@@ -49,7 +49,7 @@ func (a *asker) ask(request, answer, flags uint16, body []byte) (*syscall.Netlin
 	b = binary.NativeEndian.AppendUint32(b, a.seq)
 	b = binary.NativeEndian.AppendUint32(b, 0)
 	if err := unix.Sendto(a.fd, append(b, body...), 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
-		return nil, fmt.Errorf("relay: ask netlink: %w", err)
+		return nil, fmt.Errorf("relay: send netlink request: %w", err)
 	}
 	for {
 		n, _, err := unix.Recvfrom(a.fd, a.buf[:], 0)
@@ -57,11 +57,11 @@ func (a *asker) ask(request, answer, flags uint16, body []byte) (*syscall.Netlin
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("relay: hear netlink: %w", err)
+			return nil, fmt.Errorf("relay: receive netlink response: %w", err)
 		}
 		messages, err := syscall.ParseNetlinkMessage(a.buf[:n])
 		if err != nil {
-			return nil, fmt.Errorf("relay: read netlink: %w", err)
+			return nil, fmt.Errorf("relay: parse netlink response: %w", err)
 		}
 		for i := range messages {
 			m := &messages[i]

@@ -1,8 +1,11 @@
-// Package relay is TURN's data plane: engines that carry the packets of bound channels without the server.
+// Package relay is the TURN data plane: engines that relay the packets of bound channels without
+// involving the server.
 //
-// An engine is told of flows and forgets them when told to. It promises that what it relays is bit for bit what the server would have
-// sent, that a flow is not relayed any more when Remove returns, and that whatever it is in doubt about reaches the server's sockets as
-// if there were no engine. Permissions, lifetimes and quotas are the server's: an engine counts, and knows no time.
+// The server adds and removes flows, and enforces permissions, lifetimes and quotas; an engine only
+// relays and counts. An engine guarantees that:
+//   - it sends exactly the bytes that the server would have sent;
+//   - a flow is no longer relayed once Remove returns;
+//   - packets that it does not handle reach the server's sockets unchanged.
 package relay
 
 import (
@@ -43,13 +46,13 @@ type Counters struct{ Packets, Bytes uint64 }
 var ErrUnsupported = errors.New("relay: the flow is not offloaded")
 
 // ErrFull is ErrUnsupported for the time being: there is no room for more flows.
-var ErrFull = fmt.Errorf("%w: there is no room", ErrUnsupported)
+var ErrFull = fmt.Errorf("%w: the flow table is full", ErrUnsupported)
 
 // ErrInterface is ErrUnsupported because the kernel does not show what comes in by the interface of the flow.
-var ErrInterface = fmt.Errorf("%w: its interface is not to be had", ErrUnsupported)
+var ErrInterface = fmt.Errorf("%w: its network interface is unavailable", ErrUnsupported)
 
 // ErrDriver is that a driver has no XDP: what comes in by its interface is relayed by tcx.
-var ErrDriver = errors.New("relay: its driver has no XDP")
+var ErrDriver = errors.New("relay: the network driver does not support XDP")
 
 // Stats is what an engine in the kernel says of itself: int is a level of now, uint64 counts since the start.
 type Stats struct {

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	errNoWay    = errors.New("relay: no way through the kernel")
+	errNoWay    = errors.New("relay: no usable kernel route")
 	errEthernet = errors.New("relay: not an Ethernet interface")
 )
 
