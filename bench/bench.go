@@ -20,16 +20,16 @@ type Terminal = terminal.Terminal
 
 // Commands are the benches, for the command line to embed.
 type Commands struct {
-	Names Names `cmd:"" default:"withargs" hidden:"" help:"Print the names of the benches."`
+	Names Names `cmd:"" default:"withargs" hidden:"" help:"Print the names of the benchmarks."`
 
-	SFU  sfu.Command  `cmd:"" name:"sfu" help:"Forward publishers' sound and pictures to many receivers: CPU per packet, loss, latency, memory, time to join."`
-	KMS  kms.Command  `cmd:"" name:"kms" help:"Open sessions of the key service, make keys and read them: how many per second, latency, CPU."`
-	TURN turn.Command `cmd:"" name:"turn" help:"Relay packets of TURN channels: CPU per packet, loss, latency, memory of an allocation, allocations per second."`
+	SFU  sfu.Command  `cmd:"" name:"sfu" help:"Benchmark media forwarding to many receivers: CPU per packet, loss, latency, memory and join time."`
+	KMS  kms.Command  `cmd:"" name:"kms" help:"Benchmark KMS sessions, key creation and key reads: throughput, latency and CPU."`
+	TURN turn.Command `cmd:"" name:"turn" help:"Benchmark the TURN relay: CPU per packet, loss, latency, memory per allocation and allocation rate."`
 }
 
 // Names prints the names of the benches, one a line.
 type Names struct {
-	List bool `help:"Print the names of the benches, one a line."`
+	List bool `help:"Print the names of the benchmarks, one per line."`
 }
 
 // Run prints them.

@@ -24,14 +24,14 @@ import (
 
 // Command is `sotto bench kms`.
 type Command struct {
-	Clients  int           `default:"64" help:"Clients, each with a session, that ask one thing after the other."`
-	Duration time.Duration `default:"5s" help:"How long each kind of request is measured."`
-	Suite    string        `enum:"hybrid,p256" default:"hybrid" help:"How channels are opened: ML-KEM-768 with X25519, or P-256."`
-	Postgres string        `placeholder:"URL" help:"An empty PostgreSQL database that is measured after SQLite."`
+	Clients  int           `default:"64" help:"Concurrent clients; each has one session and one request in flight."`
+	Duration time.Duration `default:"5s" help:"Measurement time for each request type."`
+	Suite    string        `enum:"hybrid,p256" default:"hybrid" help:"Key exchange of the secure channel: hybrid (ML-KEM-768 with X25519) or p256."`
+	Postgres string        `placeholder:"URL" help:"Empty PostgreSQL database to measure after SQLite."`
 	JSON     bool          `help:"Print one JSON object instead of the table."`
-	Report   string        `placeholder:"F.html" help:"Write a page with charts to this file."`
+	Report   string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
 
-	Server string `hidden:"" help:"Binary whose key service is measured, by default this one." type:"path"`
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
 }
 
 const maxClients = 2000

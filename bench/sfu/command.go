@@ -26,28 +26,28 @@ import (
 
 // Command is `sotto bench sfu`. Numbers that are negative are the scenario's.
 type Command struct {
-	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"The load: fan (one to 50, 1 Mbit/s), fan-4m (to 20), fan-8m, meeting (10 to each other), rooms (8 of 4), simulcast (three layers over lines that change), idle (100 who receive nothing), storm (60 join in 6 s), large (one to 500), residence (how long packets stay, at half of a core)."`
-	Target       string        `enum:"sotto,plain-pion,bare-pion,janus" default:"sotto" help:"The server: sotto, or a peer to compare with: plain-pion, bare-pion (both need -peer), janus (from apt, needs root)."`
-	Rooms        int           `default:"-1" placeholder:"N" help:"Rooms with the same load each."`
-	Publishers   int           `default:"-1" placeholder:"N" help:"Participants that publish, in each room."`
-	Receivers    int           `default:"-1" placeholder:"N" help:"Participants that receive from all publishers of their room, in each."`
-	VideoBitrate int           `default:"-1" placeholder:"N" help:"Bits per second of each publisher's pictures; 0: none."`
-	FPS          int           `default:"30" help:"Pictures per second."`
-	Audio        bool          `default:"true" negatable:"" help:"Publish sound too: fifty packets of 90 bytes a second."`
-	Paced        bool          `help:"Spread the packets of a picture over half its time, as browsers do, instead of sending them at once."`
-	Duration     time.Duration `default:"0s" placeholder:"D" help:"How long is measured, once everybody is there: 20s unless the scenario says otherwise."`
-	Warmup       time.Duration `default:"3s" help:"How long media flows before that."`
-	Joining      int           `default:"-1" placeholder:"N" help:"How many join at once; 4 unless the scenario says otherwise."`
-	Over         time.Duration `default:"-1s" placeholder:"D" help:"Receivers join at even distances over this time, however long each takes; 0: one after the other."`
-	SRTP         string        `name:"srtp" enum:"gcm,cm" default:"gcm" help:"Protection of media: gcm (AES-128-GCM) or cm (AES-CM-SHA1)."`
-	MaxLoss      float64       `default:"-1" help:"Fail when more than this share of the packets is lost; negative: never."`
+	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20), fan-8m, meeting (10 participants, all to all), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
+	Target       string        `enum:"sotto,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto, plain-pion or bare-pion (both require -peer), or janus (from apt; requires root)."`
+	Rooms        int           `default:"-1" placeholder:"N" help:"Number of rooms, each with the same load."`
+	Publishers   int           `default:"-1" placeholder:"N" help:"Publishers per room."`
+	Receivers    int           `default:"-1" placeholder:"N" help:"Receivers per room; each subscribes to all publishers."`
+	VideoBitrate int           `default:"-1" placeholder:"N" help:"Video bitrate of each publisher in bit/s; 0 disables video."`
+	FPS          int           `default:"30" help:"Video frames per second."`
+	Audio        bool          `default:"true" negatable:"" help:"Also publish audio: 50 packets of 90 bytes per second."`
+	Paced        bool          `help:"Pace the packets of a frame over half the frame interval, as browsers do, instead of sending a burst."`
+	Duration     time.Duration `default:"0s" placeholder:"D" help:"Measurement time after all participants have joined (default: 20s, or the scenario's)."`
+	Warmup       time.Duration `default:"3s" help:"Time for which media flows before the measurement."`
+	Joining      int           `default:"-1" placeholder:"N" help:"Concurrent joins (default: 4, or the scenario's)."`
+	Over         time.Duration `default:"-1s" placeholder:"D" help:"Spread the receivers' joins evenly over this time, regardless of how long each takes; 0 joins them sequentially."`
+	SRTP         string        `name:"srtp" enum:"gcm,cm" default:"gcm" help:"SRTP cipher: gcm (AES-128-GCM) or cm (AES-CM-SHA1)."`
+	MaxLoss      float64       `default:"-1" help:"Fail if the packet loss ratio exceeds this value; a negative value disables the check."`
 	JSON         bool          `help:"Print one JSON object instead of the table."`
-	Report       string        `placeholder:"F.html" help:"Write a page with charts to this file."`
-	Profile      string        `placeholder:"F.pprof" help:"Write a CPU profile of the server over the measure, or over the joins of a storm, to this file."`
-	Peer         string        `type:"path" placeholder:"FILE" help:"The pion SFU to compare with (go build ./bench/peer); by default sotto-peer beside this program."`
+	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
+	Profile      string        `placeholder:"F.pprof" help:"Write a CPU profile of the server to this file, covering the measurement or the joins of the storm scenario."`
+	Peer         string        `type:"path" placeholder:"FILE" help:"Binary of the pion SFU to compare with, built with go build ./bench/peer (default: sotto-peer next to this program)."`
 
-	Server string `hidden:"" help:"Binary whose serve is measured, by default this one." type:"path"`
-	Ticket string `hidden:"" help:"Publish only, in a room that another process has opened, and say what is asked on standard input."`
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+	Ticket string `hidden:"" help:"Only publish, in a room that another process created, and take commands from standard input."`
 }
 
 // How many join at once and how long is measured, where nobody says.

@@ -43,26 +43,26 @@ const (
 
 // Command is `sotto bench turn`.
 type Command struct {
-	Target      string        `enum:"sotto,coturn" default:"sotto" help:"The server: sotto, or coturn (turnserver from apt) to compare with."`
-	Engine      string        `enum:"auto,tcx,xdp,batch,off" default:"auto" help:"What relays in sotto: turn.engine of its configuration."`
-	Clients     int           `default:"20" help:"Clients, each with an allocation and a channel, whose packets are relayed."`
-	Rate        int           `default:"20000" help:"Packets per second, of all clients together."`
-	Sizes       []int         `default:"160,1200" help:"Bytes of payload."`
-	Directions  []string      `enum:"up,down" default:"up,down" help:"From clients to the peer (up), from the peer to clients (down)."`
-	Families    []string      `enum:"ipv4,ipv6" default:"ipv4,ipv6" help:"Families of all addresses."`
-	Orders      []string      `enum:"interleaved,bursts" default:"interleaved" help:"One packet of each client after the other (interleaved), or eight of each (bursts)."`
-	Duration    time.Duration `default:"2s" help:"How long each of these is measured."`
-	Beside      string        `placeholder:"NAME" help:"A second server that takes turns with the first under each load: coturn, an engine of sotto (tcx, xdp, batch, off), or the file of another build of sotto."`
-	Runs        int           `default:"1" help:"Measures of each load, of which the medians are told."`
-	Allocations int           `default:"1000" help:"Allocations that are made for the memory of one, and how fast they are made; 0: none."`
-	Frames      int           `default:"1000000" help:"Frames that the kernel makes for itself, dropped or relayed by XDP: what the relay costs where no socket is; 0: none. Needs root."`
-	Loopback    bool          `help:"Measure on loopback even as root."`
-	Offloads    bool          `help:"Let the devices between namespaces leave checksums out and take runs of datagrams whole. Packets are then not as on a wire: the kernel's engine leaves them alone."`
-	GRO         bool          `default:"true" negatable:"" help:"Let the server's devices join datagrams of a flow that arrive together, as drivers of network cards do."`
+	Target      string        `enum:"sotto,coturn" default:"sotto" help:"Server to measure: sotto, or coturn (turnserver from apt)."`
+	Engine      string        `enum:"auto,tcx,xdp,batch,off" default:"auto" help:"Relay engine of sotto (turn.engine)."`
+	Clients     int           `default:"20" help:"Number of clients, each with one allocation and one channel."`
+	Rate        int           `default:"20000" help:"Total packets per second."`
+	Sizes       []int         `default:"160,1200" help:"Payload sizes in bytes."`
+	Directions  []string      `enum:"up,down" default:"up,down" help:"Directions to measure: up (clients to peer), down (peer to clients)."`
+	Families    []string      `enum:"ipv4,ipv6" default:"ipv4,ipv6" help:"Address families to measure."`
+	Orders      []string      `enum:"interleaved,bursts" default:"interleaved" help:"Packet order: interleaved (one packet per client in turn) or bursts (eight per client)."`
+	Duration    time.Duration `default:"2s" help:"Measurement time for each combination."`
+	Beside      string        `placeholder:"NAME" help:"Baseline that alternates with the target under each load: coturn, a sotto engine (tcx, xdp, batch, off), or the path of another sotto binary."`
+	Runs        int           `default:"1" help:"Runs per load; the medians are reported."`
+	Allocations int           `default:"1000" help:"Allocations to create for measuring memory per allocation and allocation rate; 0 skips this."`
+	Frames      int           `default:"1000000" help:"Frames that the kernel generates for XDP to drop or relay, which measures the relay without sockets; 0 skips this. Requires root."`
+	Loopback    bool          `help:"Measure on loopback even when running as root."`
+	Offloads    bool          `help:"Enable checksum and segmentation offloads on the devices between namespaces. The kernel engine does not relay such packets."`
+	GRO         bool          `default:"true" negatable:"" help:"Enable GRO on the server's devices, as NIC drivers do."`
 	JSON        bool          `help:"Print one JSON object instead of the table."`
-	Report      string        `placeholder:"F.html" help:"Write a page with charts to this file."`
+	Report      string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
 
-	Server string `hidden:"" help:"Binary whose serve is measured, by default this one." type:"path"`
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
 }
 
 // Bounds of a load.

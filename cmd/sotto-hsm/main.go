@@ -1,9 +1,10 @@
-// Command sotto-hsm keeps the root key of a KMS in a hardware module, through PKCS#11. The KMS starts it and speaks to it over its input and
-// output (kms/seal, StartHelper). It is a program of its own because a module's library is C: the appliance stays pure Go, and the
-// library out of the process that has keys in memory.
+// Command sotto-hsm wraps the root key of a KMS with a key in a hardware security module, through
+// PKCS#11. The KMS starts it and talks to it over standard input and output (seal.StartHelper). It
+// is a separate program because PKCS#11 libraries are C: the appliance stays pure Go, and the
+// library is not loaded into the process that has keys in memory.
 //
-// The key in the module is an AES-256 key that is sensitive and not extractable; another one is refused. Root keys are wrapped by
-// AES-GCM (PKCS#11 v2.40, CKM_AES_GCM) with the place as additional data.
+// The module's key must be a sensitive, non-extractable AES-256 key. Root keys are wrapped with
+// AES-GCM (PKCS#11 v2.40, CKM_AES_GCM), with their storage location as additional data.
 package main
 
 import (
@@ -27,7 +28,7 @@ func run() error {
 	token := flag.String("token", "", "label of the token")
 	label := flag.String("key", "sotto-kms", "label of the key")
 	pinFile := flag.String("pin-file", "", "file whose first line is the PIN")
-	create := flag.Bool("create", false, "make the key, which must not be there, and end")
+	create := flag.Bool("create", false, "create the key, which must not exist yet, and exit")
 	flag.Parse()
 	text, err := os.ReadFile(*pinFile)
 	if err != nil {

@@ -88,14 +88,14 @@ static ulong_t check_key(const char **what) {
 	rv = CALL(C_GetAttributeValue, (ulong_t, ulong_t, attribute *, ulong_t), session, key, &read, 1);
 	memset(value, 0, sizeof value);
 	if (!sensitive || extractable || length != 32 || (rv != CKR_ATTRIBUTE_SENSITIVE && rv != CKR_KEY_UNEXTRACTABLE)) {
-		*what = "the key could be read out of the module, or is no AES-256 key";
+		*what = "the key is extractable or is not an AES-256 key";
 		return CKR_TEMPLATE_INCONSISTENT;
 	}
 	return CKR_OK;
 }
 
 unsigned long hsm_open(const char *library, const char *token, const char *pin, const char *label, int create, const char **what) {
-	*what = "the library does not load";
+	*what = "cannot load the PKCS#11 library";
 	library_handle = dlopen(library, RTLD_NOW | RTLD_LOCAL);
 	if (!library_handle) return CKR_GENERAL_ERROR;
 	init_args args = {0, 0, 0, 0, CKF_OS_LOCKING_OK, 0};
@@ -108,7 +108,7 @@ unsigned long hsm_open(const char *library, const char *token, const char *pin, 
 	if (create && found == 0) {
 		if ((rv = make_key(label, what))) return rv;
 	} else if (create || found != 1) {
-		*what = create ? "there is a key with this label" : "not one key with this label";
+		*what = create ? "a key with this label already exists" : "expected exactly one key with this label";
 		return CKR_KEY_NOT_NEEDED;
 	}
 	return check_key(what);

@@ -63,7 +63,7 @@ const (
 // Wrap implements seal.Module. The nonce is random: a root key is wrapped when it is made and at a re-share, which is seldom.
 func (m *module) Wrap(key, place []byte) ([]byte, error) {
 	if len(key) != seal.KeyLen || len(place) == 0 {
-		return nil, fmt.Errorf("%d bytes are no key", len(key))
+		return nil, fmt.Errorf("invalid key length %d", len(key))
 	}
 	box := make([]byte, ivLen+len(key)+tagLen)
 	_, _ = rand.Read(box[:ivLen])

@@ -12,16 +12,15 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 )
 
-// activityList shows what was done.
 type activityList struct {
-	Kind  string        `help:"admin, meeting, security or failure [all]." enum:"admin,meeting,security,failure," default:""`
-	Actor string        `help:"Who did it: the id of an account, or of a participant without one." placeholder:"ID"`
-	Room  string        `help:"Id of the room, as in its link." placeholder:"ROOM"`
-	Since time.Duration `help:"How far back, such as 24h [as far as is kept]." placeholder:"DURATION"`
-	Limit int           `help:"Most entries, 1000 at most." default:"100"`
+	Kind  string        `help:"Kind of entries: admin, meeting, security or failure (default: all)." enum:"admin,meeting,security,failure," default:""`
+	Actor string        `help:"Only entries of this account ID, or participant ID for a guest." placeholder:"ID"`
+	Room  string        `help:"Only entries of this room ID." placeholder:"ROOM"`
+	Since time.Duration `help:"Maximum age of entries, such as 24h (default: all retained entries)." placeholder:"DURATION"`
+	Limit int           `help:"Maximum number of entries, up to 1000." default:"100"`
 }
 
-// Run shows the entries, the newest last, as a log does.
+// Run prints the entries, oldest first.
 func (v activityList) Run(c *ctlCommand, env environment) error {
 	q := url.Values{"limit": {strconv.Itoa(v.Limit)}}
 	for name, value := range map[string]string{"kind": v.Kind, "actor": v.Actor, "room": v.Room} {
@@ -34,10 +33,10 @@ func (v activityList) Run(c *ctlCommand, env environment) error {
 	}
 	var out struct{ Activity []admin.Deed }
 	return c.call(env, http.MethodGet, "/activity?"+q.Encode(), nil, &out, func(w io.Writer) {
-		fmt.Fprintln(w, "AT\tEVENT\tOUTCOME\tTIMES\tBY\tFROM\tROOM\tOBJECT\tREASON")
+		fmt.Fprintln(w, "TIME\tEVENT\tOUTCOME\tCOUNT\tACTOR\tSOURCE\tROOM\tOBJECT\tREASON")
 		for i := len(out.Activity) - 1; i >= 0; i-- {
 			d := out.Activity[i]
-			// Some of it comes from strangers: quoted, it cannot write to the operator's terminal.
+			// Some fields are untrusted: quoting keeps control characters out of the terminal.
 			line := []string{d.At.Local().Format(time.DateTime)}
 			for _, text := range []string{d.Event, d.Outcome, strconv.FormatInt(d.Times, 10), d.Actor, d.Source, d.Room, d.Object, d.Reason} {
 				line = append(line, strings.Trim(strconv.Quote(text), `"`))

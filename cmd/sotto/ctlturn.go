@@ -15,10 +15,14 @@ import (
 type (
 	turnList struct{}
 	turnGet  struct {
-		ID string `arg:"" help:"Id of the allocation."`
+		ID string `arg:"" help:"Allocation ID."`
 	}
 	turnEnd struct {
-		ID string `arg:"" help:"Id of the allocation."`
+		ID string `arg:"" help:"Allocation ID."`
+	}
+	turnCredentials struct {
+		User     string        `help:"User that the allocations count against for quotas." default:"operator"`
+		Lifetime time.Duration `help:"How long the credentials can create allocations." default:"24h"`
 	}
 )
 
@@ -27,16 +31,16 @@ func (turnList) Run(c *ctlCommand, env environment) error {
 	var out struct{ Allocations []admin.Allocation }
 	return c.call(env, http.MethodGet, "/turn/allocations", nil, &out, func(w io.Writer) {
 		if len(out.Allocations) == 0 {
-			fmt.Fprintln(w, "nothing is relayed")
+			fmt.Fprintln(w, "no allocations")
 			return
 		}
-		fmt.Fprintln(w, "ID\tUSER\tREALM\tOVER\tFROM\tRELAYED\tCHANNELS\tBYTES UP\tBYTES DOWN\tEXPIRES")
+		fmt.Fprintln(w, "ID\tUSER\tREALM\tTRANSPORT\tCLIENT\tRELAYED\tCHANNELS\tBYTES UP\tBYTES DOWN\tEXPIRES")
 		for _, a := range out.Allocations {
 			var up, down uint64
 			for _, r := range a.Relays {
 				up, down = up+r.UpBytes, down+r.DownBytes
 			}
-			// Names come from clients: quoted, they cannot write to the operator's terminal.
+			// User names are untrusted: quoting keeps control characters out of the terminal.
 			fmt.Fprintf(w, "%s\t%q\t%s\t%s\t%s\t%s/%s\t%d\t%d\t%d\t%s\n",
 				a.ID, a.User, a.Realm, a.Transport, a.Client, a.Relayed, a.Protocol, len(a.Channels), up, down, a.Expires.Local().Format(time.TimeOnly))
 		}
@@ -56,27 +60,27 @@ func (v turnGet) Run(c *ctlCommand, env environment) error {
 		}
 	})
 	if err == nil && !found && !c.JSON {
-		return fmt.Errorf("ctl: there is no allocation %s", v.ID)
+		return fmt.Errorf("ctl: allocation %s not found", v.ID)
 	}
 	return err
 }
 
 func printAllocation(w io.Writer, a admin.Allocation) {
-	fmt.Fprintf(w, "user\t%q of %s\nclient\t%s over %s, to %s\nrelayed\t%s/%s\nmobile\t%t\nsince\t%s\nexpires\t%s\n",
+	fmt.Fprintf(w, "user\t%q in realm %s\nclient\t%s over %s, to %s\nrelayed\t%s/%s\nmobile\t%t\ncreated\t%s\nexpires\t%s\n",
 		a.User, a.Realm, a.Client, a.Transport, a.Server, a.Relayed, a.Protocol, a.Mobile, a.Created.Local().Format(time.DateTime), a.Expires.Local().Format(time.DateTime))
 	for _, p := range a.Permissions {
 		fmt.Fprintf(w, "permission\t%s\n", p)
 	}
 	for _, ch := range a.Channels {
-		fmt.Fprintf(w, "channel\t0x%04X to %s, by %s\n", ch.Number, ch.Peer, ch.Engine)
+		fmt.Fprintf(w, "channel\t0x%04X to %s, relayed by %s\n", ch.Number, ch.Peer, ch.Engine)
 	}
 	for _, r := range a.Relays {
-		fmt.Fprintf(w, "by %s\t%d packets, %d bytes up; %d packets, %d bytes down\n", r.Engine, r.UpPackets, r.UpBytes, r.DownPackets, r.DownBytes)
+		fmt.Fprintf(w, "engine %s\t%d packets, %d bytes up; %d packets, %d bytes down\n", r.Engine, r.UpPackets, r.UpBytes, r.DownPackets, r.DownBytes)
 	}
-	fmt.Fprintf(w, "dropped\t%d over the bandwidth, %d without permission\n", a.OverBandwidth, a.NoPermission)
+	fmt.Fprintf(w, "dropped\t%d over the bandwidth limit, %d without a permission\n", a.OverBandwidth, a.NoPermission)
 }
 
-// Run ends an allocation.
+// Run deletes an allocation.
 func (v turnEnd) Run(c *ctlCommand, env environment) error {
 	return c.call(env, http.MethodDelete, "/turn/allocations/"+url.PathEscape(v.ID), nil, nil, func(w io.Writer) { fmt.Fprintln(w, "ended") })
 }
@@ -94,6 +98,6 @@ func (v turnCredentials) Run(c *ctlCommand, env environment) error {
 	if c.JSON {
 		return json.NewEncoder(env.out).Encode(map[string]any{"username": issued.Username, "credential": issued.Password, "expiresAt": issued.Expires.UTC()})
 	}
-	_, err = fmt.Fprintf(env.out, "user      %s\npassword  %s\nuntil     %s\n", issued.Username, issued.Password, issued.Expires.Local().Format(time.DateTime))
+	_, err = fmt.Fprintf(env.out, "user      %s\npassword  %s\nexpires   %s\n", issued.Username, issued.Password, issued.Expires.Local().Format(time.DateTime))
 	return err
 }

@@ -71,8 +71,8 @@ func TestAuditVerify(t *testing.T) {
 		return out.String() + errs.String()
 	}
 	text := verify(0)
-	head := regexp.MustCompile(`a\.example: 5 rows, whole; head (a\.example/5/[0-9a-f]{64})\n`).FindStringSubmatch(text)
-	if head == nil || !strings.Contains(text, "the KMS itself: 1 rows, whole") {
+	head := regexp.MustCompile(`a\.example: 5 rows, intact; head (a\.example/5/[0-9a-f]{64})\n`).FindStringSubmatch(text)
+	if head == nil || !strings.Contains(text, "the KMS itself: 1 rows, intact") {
 		t.Fatalf("it says %q", text)
 	}
 	if _, err := ring.CreateKeys(t.Context(), alice, 1, wire.URI{}); err != nil {
@@ -86,7 +86,7 @@ func TestAuditVerify(t *testing.T) {
 	if err := s.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.Exec(intrude, "a.example", 2); return err }); err != nil {
 		t.Fatal(err)
 	}
-	if text := verify(1); !strings.Contains(text, "NOT whole") || !strings.Contains(text, "row 2: changed") {
+	if text := verify(1); !strings.Contains(text, "NOT intact") || !strings.Contains(text, "row 2: changed") {
 		t.Errorf("it says %q", text)
 	}
 }

@@ -101,7 +101,7 @@ func TestPlaintextServices(t *testing.T) {
 		if _, err := key(t, svc, space.Current); !errors.Is(err, forbidden) {
 			t.Errorf("%s with the consent of one officer: %v", kind, err)
 		}
-		l.ops(0, "may have keys", "consent", kind, "on", otto)
+		l.ops(0, "now have key access", "consent", kind, "on", otto)
 		if _, err := key(t, svc, space.Current); err != nil {
 			t.Errorf("%s with consent: %v", kind, err)
 		}
@@ -143,9 +143,9 @@ func TestOperatingAKMS(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.ops(0, "is in use", "rotate", "root")
-	l.ops(0, "keys are wrapped", "rotate", "organisation")
-	l.ops(0, "is its current key", "rotate", "resource", space.URI.String())
-	l.ops(1, "rotate resource URI", "rotate", "resource")
+	l.ops(0, "keys were re-wrapped", "rotate", "organisation")
+	l.ops(0, "current key", "rotate", "resource", space.URI.String())
+	l.ops(1, "requires a URI", "rotate", "resource")
 	var state keyring.State
 	if err := json.Unmarshal([]byte(l.ops(0, "", "state")), &state); err != nil {
 		t.Fatal(err)

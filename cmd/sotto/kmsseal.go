@@ -53,12 +53,12 @@ func (c kmsReshare) Run(env environment) error {
 	return kmsserver.Reshare(ctx, kmsserver.Location(c.kmsLocationFlags), c.config(env, c.SealKey), kmsserver.NewSeal(c.newSealFlags), env.out)
 }
 
-type kmsSeal struct{ atKMS }
+type kmsSeal struct{ kmsOpsFlags }
 
 // Run seals a running KMS.
-func (c kmsSeal) Run(env environment) error { return c.ask(env, "seal", nothing{}, &nothing{}) }
+func (c kmsSeal) Run(env environment) error { return c.call(env, "seal", empty{}, &empty{}) }
 
-type kmsUnseal struct{ atKMS }
+type kmsUnseal struct{ kmsOpsFlags }
 
 // Run submits shares until the KMS is unsealed or the input ends, so that each holder can submit
 // a share separately.
@@ -71,7 +71,7 @@ func (c kmsUnseal) Run(env environment) error {
 			continue
 		}
 		var now ops.Unsealing
-		if err := c.ask(env, "unseal", ops.Share{Share: lines.Text()}, &now); err != nil {
+		if err := c.call(env, "unseal", ops.Share{Share: lines.Text()}, &now); err != nil {
 			return err
 		}
 		if !now.Sealed {

@@ -90,7 +90,7 @@ func TestSharesOnTheCommandLine(t *testing.T) {
 	if err := opens(kmsServe{SealKey: file}, ""); !errors.Is(err, seal.ErrKeeper) {
 		t.Errorf("the file of before: %v", err)
 	}
-	if text := command(0, "", "audit", "verify", "-data", data); !strings.Contains(text, "localhost: 2 rows, whole") {
+	if text := command(0, "", "audit", "verify", "-data", data); !strings.Contains(text, "localhost: 2 rows, intact") {
 		t.Errorf("the audit: %s", text)
 	}
 }

@@ -1,6 +1,5 @@
-// Command sotto is the appliance: one binary that serves meetings, and the
-// tools around it. It is the only place that plugs the parts together; they
-// do not know each other.
+// Command sotto is the appliance and its tools in one binary. This package only parses flags and
+// prints results; the packages under cmd/internal compose the processes.
 package main
 
 import (
@@ -20,38 +19,38 @@ func main() {
 	os.Exit(execute(os.Args[1:], environment{in: os.Stdin, out: os.Stdout, err: os.Stderr, getenv: os.Getenv, uid: os.Getuid()}))
 }
 
-// environment is what commands see of the outside.
+// environment is a command's view of the process, which tests replace.
 type environment struct {
-	in       io.Reader // nil: nothing comes in
+	in       io.Reader // nil: no input
 	out, err io.Writer
 	getenv   func(string) string
 	uid      int
 }
 
-// commands is the command line.
+// commands is the root of the command line.
 type commands struct {
-	Serve    serveCommand    `cmd:"" help:"Run the appliance. On a laptop no flag is needed."`
-	Bench    bench.Commands  `cmd:"" help:"Measure: each bench starts the appliance as a child, loads it, and reports."`
-	KMS      kmsCommand      `cmd:"" name:"kms" help:"The key service, which stands alone: on the same machine as the appliance, or the customer's."`
-	Identity identityCommand `cmd:"" help:"The identity service, which stands alone as the key service does: who the people of an organisation are."`
-	Backup   backupCommand   `cmd:"" help:"Write everything that cannot be made again into one encrypted file, also while the appliance runs."`
-	Restore  restoreCommand  `cmd:"" help:"Put a backup back, or prove that it could be (-verify)."`
-	Doctor   doctorCommand   `cmd:"" help:"Look at this machine: ports, buffers, clock, certificate, addresses; each line ok, warn or fail, with what to do."`
-	Ctl      ctlCommand      `cmd:"" help:"Look after the meetings of a running appliance, over its admin API."`
-	Config   configCommand   `cmd:"" help:"Print the annotated configuration with its defaults, or check a file."`
+	Serve    serveCommand    `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
+	Bench    bench.Commands  `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
+	KMS      kmsCommand      `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
+	Identity identityCommand `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
+	Backup   backupCommand   `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`
+	Restore  restoreCommand  `cmd:"" help:"Restore a backup of the appliance, or verify it (-verify)."`
+	Doctor   doctorCommand   `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
+	Ctl      ctlCommand      `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
+	Config   configCommand   `cmd:"" help:"Print the annotated default configuration, or validate a file."`
 	Version  versionCommand  `cmd:"" help:"Print the version."`
 }
 
-// failed is an error that has been reported already.
+// failed is an error that has already been reported; it only sets the exit code.
 type failed struct{ code int }
 
 func (failed) Error() string { return "failed" }
 
-// execute runs one command line and returns the exit code: 0 done, 1 failed,
-// 2 not understood.
+// execute runs one command line and returns the exit code: 0 for success, 1 for failure and 2 for
+// a usage error.
 func execute(args []string, env environment) (code int) {
 	type exit struct{ code int }
-	defer func() { // --help ends the program from within the parser
+	defer func() { // --help exits from within the parser
 		if r := recover(); r != nil {
 			e, ok := r.(exit)
 			if !ok {
@@ -63,21 +62,21 @@ func execute(args []string, env environment) (code int) {
 	var line commands
 	parser, err := kong.New(&line,
 		kong.Name("sotto"),
-		kong.Description("An edge media appliance that cannot listen."),
+		kong.Description("An edge media appliance: video meetings, TURN relay, key management and accounts in one binary."),
 		kong.Writers(env.out, env.err),
 		kong.Exit(func(code int) { panic(exit{code}) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
 		kong.Bind(env, &line.Ctl, bench.Terminal{Out: env.out, Err: env.err}),
 	)
 	if err != nil {
-		panic(err) // the structs above are wrong
+		panic(err) // the command structs are invalid
 	}
 	command, err := parser.Parse(longFlags(args))
 	if err != nil {
 		fmt.Fprintf(env.err, "sotto: %v\n", err)
 		var parse *kong.ParseError
 		if errors.As(err, &parse) {
-			fmt.Fprintln(env.err, "`sotto --help` and `sotto COMMAND --help` say what there is")
+			fmt.Fprintln(env.err, "run `sotto --help` or `sotto COMMAND --help` for usage")
 		}
 		return 2
 	}
@@ -95,8 +94,8 @@ func execute(args []string, env environment) (code int) {
 
 var oneDash = regexp.MustCompile(`^-[a-z][a-z0-9-]+(=.*)?$`)
 
-// longFlags lets flags be written with one dash, as in sotto serve -data DIR.
-// There are no bundles of one-letter flags that it could be mistaken for.
+// longFlags accepts long flags with a single dash, as in `sotto serve -data DIR`. This is
+// unambiguous because no command combines one-letter flags.
 func longFlags(args []string) []string {
 	out := make([]string, len(args))
 	for i, a := range args {
@@ -112,13 +111,13 @@ func longFlags(args []string) []string {
 	return out
 }
 
-// location says which configuration and which data folder a command is about.
+// location selects the configuration file and the data directory.
 type location struct {
-	Config string `help:"Configuration file; none is needed." placeholder:"FILE"`
-	Data   string `help:"Data folder; goes before the one of the file." placeholder:"DIR"`
+	Config string `help:"Configuration file (optional)." placeholder:"FILE"`
+	Data   string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 }
 
-// load reads the configuration and finds the data folder.
+// load reads the configuration and resolves the data directory.
 func (l location) load(env environment) (config.Config, string, error) {
 	cfg, err := config.LoadFile(l.Config)
 	if err != nil {

@@ -172,7 +172,7 @@ func TestRelay(t *testing.T) {
 			t.Errorf("%v: %d %s %s", args, exit, out, problem)
 		}
 	}
-	if exit, _, problem := r.ctl(t, "turn", "get", "a_nothing"); exit == 0 || !strings.Contains(problem, "no allocation a_nothing") {
+	if exit, _, problem := r.ctl(t, "turn", "get", "a_nothing"); exit == 0 || !strings.Contains(problem, "allocation a_nothing not found") {
 		t.Errorf("%d %s", exit, problem)
 	}
 
@@ -202,7 +202,7 @@ func TestRelay(t *testing.T) {
 	if exit, _, problem := r.ctl(t, "turn", "end", listed.Allocations[1].ID); exit != 0 {
 		t.Error(problem)
 	}
-	if _, out, _ := r.ctl(t, "turn", "list"); out != "nothing is relayed\n" {
+	if _, out, _ := r.ctl(t, "turn", "list"); out != "no allocations\n" {
 		t.Error(out)
 	}
 }

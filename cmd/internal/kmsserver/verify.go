@@ -72,9 +72,9 @@ func VerifyAudit(ctx context.Context, c VerifyConfig, out io.Writer) (problems i
 
 // printReport prints the result for one chain and returns its number of problems.
 func printReport(out io.Writer, r audit.Report) int {
-	state := "whole"
+	state := "intact"
 	if n := len(r.Problems); n > 0 {
-		state = fmt.Sprintf("NOT whole, %d problems", n)
+		state = fmt.Sprintf("NOT intact, %d problems", n)
 	}
 	fmt.Fprintf(out, "%s: %d rows, %s; head %s/%d/%s\n", chainName(r.Org), r.Rows, state, r.Org, r.Head.Seq, hex.EncodeToString(r.Head.Hash[:]))
 	for _, p := range r.Problems {

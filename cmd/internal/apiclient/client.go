@@ -1,0 +1,111 @@
+// Package apiclient has the HTTP clients of the command-line tools: for the admin API of an
+// appliance, and for the operator sockets of the identity service and the KMS.
+package apiclient
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/unixsock"
+)
+
+// requestTimeout limits one request to the admin API or the identity service.
+const requestTimeout = 30 * time.Second
+
+// Client calls the admin API of an appliance or the operator API of an identity service.
+type Client struct {
+	base, token string
+	http        *http.Client
+}
+
+// Admin returns a client of the admin API at base. It authenticates with the token in tokenFile and
+// trusts only the certificates in caFile.
+func Admin(base, tokenFile, caFile string) (*Client, error) {
+	token, err := os.ReadFile(tokenFile)
+	if err != nil {
+		return nil, fmt.Errorf("ctl: read the admin token: %w (has `sotto serve` run on this machine, as this user?)", err)
+	}
+	roots, err := certfile.LoadPool(caFile)
+	if err != nil {
+		return nil, fmt.Errorf("ctl: read the admin certificate: %w", err)
+	}
+	return &Client{
+		base: strings.TrimSuffix(base, "/"), token: strings.TrimSpace(string(token)),
+		http: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13}}},
+	}, nil
+}
+
+// Identity returns a client of the identity service's operator socket.
+func Identity(socket string) *Client {
+	return &Client{base: "http://identity", http: &http.Client{Transport: unixsock.Transport(socket)}}
+}
+
+// Get decodes the response to a GET request into out.
+func (c *Client) Get(path string, out any) error {
+	response, err := c.Do(http.MethodGet, path, nil)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(response, out)
+}
+
+// Do sends a request with an optional JSON body and returns the response body. A status of 400 or
+// above is an error.
+func (c *Client) Do(method, path string, body any) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	var in io.Reader
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return nil, fmt.Errorf("ctl: %w", err)
+		}
+		in = bytes.NewReader(text)
+	}
+	r, err := http.NewRequestWithContext(ctx, method, c.base+path, in)
+	if err != nil {
+		return nil, fmt.Errorf("ctl: %w", err)
+	}
+	if c.token != "" {
+		r.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	if body != nil {
+		r.Header.Set("Content-Type", "application/json")
+	}
+	resp, err := c.http.Do(r)
+	var unreachable *net.OpError
+	if errors.As(err, &unreachable) {
+		return nil, fmt.Errorf("ctl: cannot connect to %s; is `sotto serve` running? %w", c.base, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("ctl: %w", err)
+	}
+	defer resp.Body.Close()
+	response, err := io.ReadAll(io.LimitReader(resp.Body, 64<<20))
+	if err != nil {
+		return nil, fmt.Errorf("ctl: %w", err)
+	}
+	if resp.StatusCode < 400 {
+		return response, nil
+	}
+	var p problem.Problem
+	if json.Unmarshal(response, &p) != nil || p.Code == "" {
+		return nil, fmt.Errorf("ctl: %s responded with %s", c.base, resp.Status)
+	}
+	if p.Hint != "" {
+		return nil, fmt.Errorf("ctl: %s (%s): %s", p.Detail, p.Code, p.Hint)
+	}
+	return nil, fmt.Errorf("ctl: %s (%s)", p.Detail, p.Code)
+}

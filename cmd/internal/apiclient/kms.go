@@ -1,0 +1,63 @@
+package apiclient
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/unixsock"
+)
+
+// KMS calls the operator socket of a running KMS.
+type KMS struct {
+	Socket      string
+	OfficerFile string // file with an officer's credential; empty: none
+}
+
+// Call posts in as JSON, or sends a GET request if in is nil, and decodes the response into out.
+func (k KMS) Call(path string, in, out any) error {
+	method, body := http.MethodGet, io.Reader(nil)
+	if in != nil {
+		text, err := json.Marshal(in)
+		if err != nil {
+			return err
+		}
+		method, body = http.MethodPost, bytes.NewReader(text)
+	}
+	request, err := http.NewRequestWithContext(context.Background(), method, "http://kms/v1/"+path, body)
+	if err != nil {
+		return err
+	}
+	if k.OfficerFile != "" {
+		text, err := os.ReadFile(k.OfficerFile)
+		if err != nil {
+			return err
+		}
+		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(text)))
+	}
+	transport := unixsock.Transport(k.Socket)
+	defer transport.CloseIdleConnections()
+	resp, err := transport.RoundTrip(request)
+	if dial := (*net.OpError)(nil); errors.As(err, &dial) {
+		return fmt.Errorf("kms: cannot connect to %s; is the KMS running, and may this user access it? %w", k.Socket, err)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	response, err := io.ReadAll(io.LimitReader(resp.Body, 16<<20))
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK {
+		return errors.New(strings.TrimSpace(string(response)))
+	}
+	return json.Unmarshal(response, out)
+}

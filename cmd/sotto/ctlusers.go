@@ -1,0 +1,149 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/identity/wire"
+)
+
+type (
+	userArg struct {
+		User string `arg:"" help:"Account ID or email address."`
+	}
+
+	usersList struct {
+		organisationFlag
+		Search string `arg:"" optional:"" help:"Part of a name or email address."`
+	}
+	usersInvite struct {
+		organisationFlag
+		Email string   `arg:"" help:"Email address."`
+		Role  []string `help:"Roles of the new account (default: member)."`
+	}
+	usersRoles struct {
+		userArg
+		Roles []string `arg:"" help:"Roles; they replace the current ones."`
+	}
+	usersDisable  struct{ userArg }
+	usersEnable   struct{ userArg }
+	usersRemove   struct{ userArg }
+	usersReset    struct{ userArg }
+	devicesList   struct{ userArg }
+	devicesRemove struct {
+		userArg
+		Device string `arg:"" optional:"" help:"Device ID (default: all devices)."`
+	}
+)
+
+// resolveID returns the account ID, looking it up if the argument is an email address.
+func (u userArg) resolveID(c *ctlCommand, env environment) (string, error) {
+	if !strings.Contains(u.User, "@") {
+		return url.PathEscape(u.User), nil
+	}
+	service, err := c.identityClient(env)
+	if err != nil {
+		return "", err
+	}
+	var all wire.Organisations
+	if err := service.Get("/v1/organisations", &all); err != nil {
+		return "", err
+	}
+	for _, o := range all.Organisations {
+		var found wire.Users
+		if err := service.Get("/v1/users"+organisationFlag{o.Domain}.query("search", u.User), &found); err != nil {
+			return "", err
+		}
+		for _, f := range found.Users {
+			if strings.EqualFold(f.Email, u.User) {
+				return f.ID, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("ctl: no account has the email address %s", u.User)
+}
+
+// callUser sends a request for a path below an account.
+func (c *ctlCommand) callUser(env environment, u userArg, method, subpath string, body, out any, show func(io.Writer)) error {
+	id, err := u.resolveID(c, env)
+	if err != nil {
+		return err
+	}
+	return c.callIdentity(env, method, "/users/"+id+subpath, body, out, show)
+}
+
+// Run lists up to 500 accounts.
+func (v usersList) Run(c *ctlCommand, env environment) error {
+	var out wire.Users
+	return c.callIdentity(env, http.MethodGet, "/users"+v.query("search", v.Search, "limit", "500"), nil, &out, func(w io.Writer) {
+		fmt.Fprintln(w, "ID\tEMAIL\tNAME\tROLES\tSTATE\tLAST SEEN")
+		for _, u := range out.Users {
+			fmt.Fprintf(w, "%s\t%s\t%q\t%s\t%s\t%s\n", u.ID, u.Email, u.Name, strings.Join(u.Roles, " "), u.State, u.Seen.Local().Format(time.DateTime))
+		}
+		if len(out.Users) == 500 {
+			fmt.Fprintln(w, "(the list may be incomplete; search for part of a name to narrow it)")
+		}
+	})
+}
+
+// Run issues an invitation.
+func (v usersInvite) Run(c *ctlCommand, env environment) error {
+	var out wire.Invitation
+	return c.callIdentity(env, http.MethodPost, "/invitations"+v.query(), wire.Invite{Email: v.Email, Roles: v.Role}, &out, func(w io.Writer) {
+		fmt.Fprintf(w, "code\t%s\nexpires\t%s\n", out.Code, out.Expires.Local().Format(time.DateTime))
+	})
+}
+
+// Run sets a user's roles.
+func (v usersRoles) Run(c *ctlCommand, env environment) error {
+	return c.callUser(env, v.userArg, http.MethodPut, "", wire.UserChange{Roles: &v.Roles}, nil, printLine("changed"))
+}
+
+// Run disables an account.
+func (v usersDisable) Run(c *ctlCommand, env environment) error {
+	state := "disabled"
+	return c.callUser(env, v.userArg, http.MethodPut, "", wire.UserChange{State: &state}, nil, printLine("disabled and signed out on all devices"))
+}
+
+// Run enables an account.
+func (v usersEnable) Run(c *ctlCommand, env environment) error {
+	state := "active"
+	return c.callUser(env, v.userArg, http.MethodPut, "", wire.UserChange{State: &state}, nil, printLine("enabled"))
+}
+
+// Run deletes an account.
+func (v usersRemove) Run(c *ctlCommand, env environment) error {
+	return c.callUser(env, v.userArg, http.MethodDelete, "", nil, nil, printLine("deleted"))
+}
+
+// Run issues a password reset code.
+func (v usersReset) Run(c *ctlCommand, env environment) error {
+	var out wire.Reset
+	return c.callUser(env, v.userArg, http.MethodPost, "/reset", nil, &out, func(w io.Writer) {
+		fmt.Fprintf(w, "code\t%s\nexpires\t%s\n", out.Code, out.Expires.Local().Format(time.DateTime))
+	})
+}
+
+// Run lists devices.
+func (v devicesList) Run(c *ctlCommand, env environment) error {
+	var out wire.Devices
+	return c.callUser(env, v.userArg, http.MethodGet, "/devices", nil, &out, func(w io.Writer) {
+		fmt.Fprintln(w, "ID\tNAME\tSIGNED IN\tLAST SEEN")
+		for _, d := range out.Devices {
+			fmt.Fprintf(w, "%s\t%q\t%s\t%s\n", d.ID, d.Name, d.Created.Local().Format(time.DateTime), d.Seen.Local().Format(time.DateTime))
+		}
+	})
+}
+
+// Run signs out devices.
+func (v devicesRemove) Run(c *ctlCommand, env environment) error {
+	subpath := "/devices"
+	if v.Device != "" {
+		subpath += "/" + url.PathEscape(v.Device)
+	}
+	return c.callUser(env, v.userArg, http.MethodDelete, subpath, nil, nil, printLine("signed out"))
+}

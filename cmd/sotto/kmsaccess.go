@@ -1,0 +1,156 @@
+package main
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"encoding/base64"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/ops"
+)
+
+type kmsConsent struct {
+	kmsOpsFlags
+	Type    string `arg:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop or assistant."`
+	Allowed string `arg:"" enum:"on,off" help:"on grants access, off revokes it."`
+}
+
+// Run grants or revokes consent.
+func (c kmsConsent) Run(env environment) error {
+	var now ops.Consent
+	if err := c.call(env, "consents", ops.Consent{Type: keyring.Service(c.Type), Allowed: c.Allowed == "on"}, &now); err != nil {
+		return err
+	}
+	switch {
+	case now.Allowed:
+		fmt.Fprintf(env.out, "services of type %s now have key access\n", c.Type)
+	case c.Allowed == "on":
+		fmt.Fprintf(env.out, "requested; services of type %s get key access when another officer runs the same command\n", c.Type)
+	default:
+		fmt.Fprintf(env.out, "services of type %s no longer have key access\n", c.Type)
+	}
+	return nil
+}
+
+type kmsServices struct {
+	List   kmsServicesList   `cmd:"" default:"withargs" help:"List service accounts."`
+	Add    kmsServicesAdd    `cmd:"" help:"Request an account for a plaintext service. A second officer must approve it."`
+	Agree  kmsServicesAgree  `cmd:"" help:"Approve a requested service account."`
+	Remove kmsServicesRemove `cmd:"" help:"Remove a service account. Requires no officer."`
+}
+
+type (
+	kmsServicesList struct{ kmsOpsFlags }
+	kmsServicesAdd  struct {
+		kmsOpsFlags
+		Name    string `arg:"" help:"Name of the service in the audit log."`
+		Type    string `required:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop or assistant."`
+		KeyFile string `required:"" placeholder:"FILE" help:"File with the service's private key; created if it does not exist. Give it only to the service."`
+	}
+	kmsServicesAgree struct {
+		kmsOpsFlags
+		Name string `arg:"" help:"Name of the service."`
+		Key  string `arg:"" help:"Public key of the service, as obtained from the requesting officer."`
+	}
+	kmsServicesRemove struct {
+		kmsOpsFlags
+		Name string `arg:"" help:"Name of the service."`
+	}
+)
+
+// Run lists the accounts.
+func (c kmsServicesList) Run(env environment) error {
+	return printKMSTable(c.kmsOpsFlags, env, "services", "NAME\tTYPE\tREQUESTED BY\tAPPROVED BY\tSINCE\tKEY", func(a keyring.Account) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s", a.Name, a.Type, a.Officer, cmp.Or(a.Agreed, "(pending)"), a.At.Format(time.RFC3339), formatPublicKey(a.Key))
+	})
+}
+
+// formatPublicKey returns the form in which officers exchange a public key.
+func formatPublicKey(key ed25519.PublicKey) string { return base64.StdEncoding.EncodeToString(key) }
+
+// Run requests an account. Only the public key is sent to the KMS.
+func (c kmsServicesAdd) Run(env environment) error {
+	seed, err := token.LoadSeed(c.KeyFile)
+	if err != nil {
+		return err
+	}
+	key := token.NewSigner(seed).Public()
+	if err := c.call(env, "services", keyring.Account{Name: c.Name, Type: keyring.Service(c.Type), Key: key}, &empty{}); err != nil {
+		return err
+	}
+	fmt.Fprintf(env.out, "requested; another officer must approve the account with:\n  sotto kms services agree %s %s -officer-file FILE\n", c.Name, formatPublicKey(key))
+	return nil
+}
+
+// Run approves the account only if it has the given key, because the requesting officer could have
+// replaced the key in the meantime.
+func (c kmsServicesAgree) Run(env environment) error {
+	key, err := base64.StdEncoding.DecodeString(c.Key)
+	if err != nil {
+		return fmt.Errorf("kms: invalid public key %q; use the key printed by `sotto kms services add` or `sotto kms services list`", c.Key)
+	}
+	return c.call(env, "services/agree", keyring.Account{Name: c.Name, Key: key}, &empty{})
+}
+
+// Run removes an account and ends its sessions.
+func (c kmsServicesRemove) Run(env environment) error {
+	return c.call(env, "services/remove", ops.Named{Name: c.Name}, &empty{})
+}
+
+type kmsOfficers struct {
+	List   kmsOfficersList   `cmd:"" default:"withargs" help:"List officers."`
+	Add    kmsOfficersAdd    `cmd:"" help:"Add an officer and print the credential, which is shown only once. After the first two, adding one requires an officer's credential."`
+	Remove kmsOfficersRemove `cmd:"" help:"Remove an officer."`
+}
+
+type (
+	kmsOfficersList struct{ kmsOpsFlags }
+	kmsOfficersAdd  struct {
+		kmsOpsFlags
+		Name string `arg:"" help:"Name of the officer in the audit log."`
+	}
+	kmsOfficersRemove struct {
+		kmsOpsFlags
+		Name string `arg:"" help:"Name of the officer."`
+	}
+)
+
+// Run lists the officers.
+func (c kmsOfficersList) Run(env environment) error {
+	return printKMSTable(c.kmsOpsFlags, env, "officers", "NAME\tADDED BY\tSINCE", func(o keyring.Officer) string {
+		return fmt.Sprintf("%s\t%s\t%s", o.Name, cmp.Or(o.Added, ops.Operator), o.At.Format(time.RFC3339))
+	})
+}
+
+// Run adds an officer.
+func (c kmsOfficersAdd) Run(env environment) error {
+	var added ops.Named
+	if err := c.call(env, "officers", ops.Named{Name: c.Name}, &added); err != nil {
+		return err
+	}
+	fmt.Fprintln(env.out, added.Credential)
+	return nil
+}
+
+// Run removes an officer.
+func (c kmsOfficersRemove) Run(env environment) error {
+	return c.call(env, "officers/remove", ops.Named{Name: c.Name}, &empty{})
+}
+
+// printKMSTable fetches a list from the KMS and prints one line for each element.
+func printKMSTable[T any](flags kmsOpsFlags, env environment, path, header string, line func(T) string) error {
+	var all []T
+	if err := flags.call(env, path, nil, &all); err != nil {
+		return err
+	}
+	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, header)
+	for _, element := range all {
+		fmt.Fprintln(w, line(element))
+	}
+	return w.Flush()
+}
