@@ -14,10 +14,12 @@ import { open, shots, sizes } from './shots.mjs'
 
 /** Pictures of docs/img: screen, size, language, theme. */
 const documented = {
-  'start.png': ['start', 'wide', 'en', 'light'], 'preview.png': ['preview', 'wide', 'en', 'light'], 'scheduled.png': ['scheduled', 'wide', 'en', 'light'], 'meeting.png': ['nine', 'wide', 'en', 'dark'], 'screen.png': ['share', 'wide', 'en', 'dark'],
-  'reconnecting.png': ['lost', 'wide', 'en', 'dark'], 'phone-ja.png': ['nine', 'tall', 'ja', 'light'],
-  'meeting-ja.png': ['nine', 'wide', 'ja', 'light'], 'host.png': ['hands', 'wide', 'en', 'light'],
-  'network.png': ['network', 'wide', 'en', 'light'], 'knocking.png': ['knocking', 'wide', 'en', 'light'],
+  'start.png': ['start', 'wide', 'en', 'light'],
+  'scheduled.png': ['scheduled', 'wide', 'en', 'light'],
+  'meeting.png': ['nine', 'wide', 'en', 'dark'],
+  'meeting-ja.png': ['nine', 'wide', 'ja', 'light'],
+  'screen.png': ['share', 'wide', 'en', 'dark'],
+  'host.png': ['hands', 'wide', 'en', 'light'],
 }
 const wanted = process.argv.slice(2).flatMap((a) => a.split(','))
 const some = (all) => (all.some((a) => wanted.includes(a)) ? all.filter((a) => wanted.includes(a)) : all)
