@@ -1,5 +1,5 @@
 // Package kms implements the key management service (KMS) protocol server: it authenticates
-// secure-channel sessions and dispatches their requests (docs/kms-protocol.md).
+// secure-channel sessions and dispatches their requests (docs/reference/kms-protocol.md).
 //
 // Create a Server with New and call Serve for each connection, over any transport. The server stores
 // no keys, makes no access decisions (see kms/keyring) and cannot issue tokens.

@@ -11,7 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/quality"
 )
 
-// assessEvery is how often it is looked how everybody fares (docs/quality.md). Browsers report on pictures about once a second, on sound every five.
+// assessEvery is how often it is looked how everybody fares (docs/design/media.md#quality-scores). Browsers report on pictures about once a second, on sound every five.
 const assessEvery = 2 * time.Second
 
 // sent is how a publication fares on its way to the node, received how a track fares in a slot, on its way to the participant. The last

@@ -1,5 +1,5 @@
 // Command compare measures Sotto beside its peers, in one run, and prints how they compare: the plain pion SFU in both its shapes
-// (bench/peer) and Janus; its TURN relay beside coturn. docs/benchmarks.md says how it is done and what it is worth.
+// (bench/peer) and Janus; its TURN relay beside coturn. docs/performance.md says how it is done and what it is worth.
 //
 // It owns the order of the measures and the arithmetic. Each measure is a process of its own, `sotto bench sfu`, that starts the
 // server as another: nothing of one is left in the next. Of each load, the servers take turns, so that a machine that becomes slower

@@ -25,7 +25,7 @@ func (t *table) page() report.Page {
 		t.pageMedia(&p)
 	}
 	t.pageRelay(&p)
-	p.Notes = append(p.Notes, "docs/benchmarks.md has the method.")
+	p.Notes = append(p.Notes, "docs/performance.md has the method.")
 	p.Notes = append(p.Notes, t.remarks()...)
 	return p
 }

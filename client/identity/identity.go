@@ -1,4 +1,4 @@
-// Package identity is the Go client of Sotto's identity service (docs/identity.md). It signs a
+// Package identity is the Go client of Sotto's identity service (docs/reference/identity-api.md). It signs a
 // device in, refreshes its tokens, and signs each request with the device key (DPoP, RFC 9449).
 //
 // Create a Client with New, then call SignUp, SignIn or Resume. State is kept in memory only: to

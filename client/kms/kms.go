@@ -1,4 +1,4 @@
-// Package kms is the Go client of Sotto's key management service (docs/kms-protocol.md), for bots,
+// Package kms is the Go client of Sotto's key management service (docs/reference/kms-protocol.md), for bots,
 // gateways, plaintext services and federated KMSes.
 //
 // Create a Client with New. A user's credentials come from package client/identity, a plaintext

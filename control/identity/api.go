@@ -26,7 +26,7 @@ func writeJSON(w io.Writer, v any) { _ = json.NewEncoder(w).Encode(v) } // a cli
 func (s *Service) routes() http.Handler {
 	mux := http.NewServeMux()
 	config := huma.DefaultConfig("Sotto identity", "1")
-	config.Info.Description = "Accounts, devices and roles of an organisation. See docs/identity.md for the transport and for request authentication."
+	config.Info.Description = "Accounts, devices and roles of an organisation. See docs/reference/identity-api.md for the transport and for request authentication."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath = "", "", ""
 	config.CreateHooks = nil // adds links to the schemas that are not served
 	config.Transformers = []huma.Transformer{problem.Transformer("see GET /v1/openapi.json for the request format")}

@@ -109,7 +109,7 @@ func (s *Service) identify(ctx huma.Context, want needs) (*caller, error) {
 	body, open := ctx.Context().Value(bodyKey{}).([]byte)
 	switch operator, _ := ctx.Context().Value(operatorKey{}).(bool); {
 	case open && want.secret:
-		return nil, s.answer(ctx.Context(), refuse(e, CauseOpenWay, problem.New(http.StatusForbidden, "this operation carries secrets and requires the secure channel", "send it through the secure channel; see docs/identity.md")))
+		return nil, s.answer(ctx.Context(), refuse(e, CauseOpenWay, problem.New(http.StatusForbidden, "this operation carries secrets and requires the secure channel", "send it through the secure channel; see docs/reference/identity-api.md")))
 	case want.level == anybody:
 		return &caller{}, nil
 	case want.level == administers && operator && shown == "":

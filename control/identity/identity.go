@@ -1,6 +1,6 @@
 // Package identity implements the identity service: the accounts, devices and roles of
 // organisations. It signs users in and issues the tokens that a KMS and an appliance accept
-// (docs/identity.md).
+// (docs/reference/identity-api.md).
 //
 // A Service is an http.Handler, independent of the transport. It owns its tables and the token
 // signing keys, and knows nothing of KMS keys, meetings or messages.

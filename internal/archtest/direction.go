@@ -14,16 +14,16 @@ var domains = map[string]bool{
 }
 
 // edges are the only ways from one domain into another. A third needs a note
-// in docs/decisions. Both sides are a folder and what is below it; an exact
+// in docs/architecture.md. Both sides are a folder and what is below it; an exact
 // target is marked with a trailing "$".
 var edges = []struct{ from, to string }{
 	{"sfu/transport", "perc"}, // the leg seals and opens with perc/srtp
 	{"signaling", "sfu$"},     // the use-cases join a conference
-	{"turn/relay", "bpf"},     // an engine is a policy over the kernel's programs (docs/decisions, relay in the kernel)
+	{"turn/relay", "bpf"},     // an engine is a policy over the kernel's programs (docs/design/turn.md)
 }
 
 // doors are the parts that stand above their root: through them the world
-// comes to the use-cases in it (docs/decisions, front doors). Every other
+// comes to the use-cases in it (docs/architecture.md). Every other
 // part lies below its root and does not know it.
 var doors = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true}
 

@@ -1,5 +1,5 @@
 // Package httptunnel encodes HTTP requests and responses as messages for the secure channel
-// (docs/identity.md §1.1): one JSON object each, padded so that its length reveals little.
+// (docs/reference/identity-api.md §1.1): one JSON object each, padded so that its length reveals little.
 //
 // Clients start with [FromHTTP], servers with [Answer].
 //

@@ -1,6 +1,6 @@
 // Package abroad implements KMS federation: it fetches keys and resources from the home KMS of
 // another domain on behalf of local users, so that a client talks only to its own KMS
-// (docs/kms-protocol.md §5).
+// (docs/reference/kms-protocol.md §5).
 //
 // The home KMS decides on access; the caller supplies the connection to it. Fetched keys are cached
 // briefly.

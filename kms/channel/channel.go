@@ -1,5 +1,5 @@
 // Package channel implements the cryptography of the secure channel between a client and a KMS or
-// identity service, through an untrusted relay (docs/kms-protocol.md §3): frames, server
+// identity service, through an untrusted relay (docs/reference/kms-protocol.md §3): frames, server
 // identities, the handshake and message encryption.
 //
 // A client calls Trust.Verify and Open; a server calls Accept. The package does no I/O and reads no
@@ -47,7 +47,7 @@ type Service string
 // The services. The zero Service is ServiceKMS.
 const (
 	ServiceKMS      Service = "kms"
-	ServiceIdentity Service = "identity" // the identity service (docs/identity.md §1.1)
+	ServiceIdentity Service = "identity" // the identity service (docs/reference/identity-api.md §1.1)
 )
 
 // label separates this protocol's uses of keys and hashes from all others', and those of one service from those of the other.

@@ -37,7 +37,7 @@ func mac(key []byte, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-// keys follows docs/kms-protocol.md §3.4 from the two secrets.
+// keys follows docs/reference/kms-protocol.md §3.4 from the two secrets.
 type keys struct{ toKMS, toKMSIV, toClient, toClientIV, binding, confirm []byte }
 
 func schedule(r *recording, static, fresh []byte) keys {

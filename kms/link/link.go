@@ -1,5 +1,5 @@
 // Package link implements frame transports for the secure channel: over a byte stream, over a
-// WebSocket, or multiplexed over one connection (docs/kms-protocol.md §1 and §8).
+// WebSocket, or multiplexed over one connection (docs/reference/kms-protocol.md §1 and §8).
 //
 // Guarantees:
 //   - Frames arrive whole, in order, and no larger than MaxFrame. Their contents are not inspected.

@@ -1,4 +1,4 @@
-// Package sealed implements a request/response server on the secure channel (docs/kms-protocol.md
+// Package sealed implements a request/response server on the secure channel (docs/reference/kms-protocol.md
 // §3) that does not authenticate clients: each message carries its own credentials. The identity
 // service is reached this way.
 //

@@ -1,5 +1,5 @@
 // Package wire encodes and parses the requests and responses of the KMS protocol
-// (docs/kms-protocol.md). Its objects (key, resource, authorization) are those of
+// (docs/reference/kms-protocol.md). Its objects (key, resource, authorization) are those of
 // draft-abiggs-saag-key-management-service. Package kms/channel carries the messages.
 //
 // Guarantees:

@@ -1,5 +1,5 @@
 // Package quality estimates the perceived quality of received audio or video, as an opinion score,
-// from the node's statistics about the path. docs/quality.md gives the model and its sources.
+// from the node's statistics about the path. docs/design/media.md#quality-scores gives the model and its sources.
 //
 // Start with [Sample.Score] and [Meter].
 //

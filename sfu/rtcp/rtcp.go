@@ -14,7 +14,7 @@
 //     cannot run past the end.
 //
 // The package does not encrypt (see perc/srtp), schedule or route feedback (see sfu and
-// docs/rtcp.md), or estimate bandwidth. From extended reports (RFC 3611) it reads only the blocks
+// docs/design/media.md#rtcp), or estimate bandwidth. From extended reports (RFC 3611) it reads only the blocks
 // that give receivers the round-trip time. APP packets are visible through Packet but are not
 // parsed.
 package rtcp

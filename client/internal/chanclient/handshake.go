@@ -1,4 +1,4 @@
-// Package chanclient implements the client side of the secure channel (docs/kms-protocol.md §3).
+// Package chanclient implements the client side of the secure channel (docs/reference/kms-protocol.md §3).
 //
 // Call FetchPeer to authenticate the server, Open to perform the handshake, and Session.Call for each
 // request. Dialing, retries and client authentication are left to the caller.

@@ -1,4 +1,4 @@
-// Package wire defines the JSON requests and responses of the identity service (docs/identity.md).
+// Package wire defines the JSON requests and responses of the identity service (docs/reference/identity-api.md).
 package wire
 
 import "time"

@@ -1,4 +1,4 @@
-// Package chanserver implements the server side of the secure channel (docs/kms-protocol.md §3).
+// Package chanserver implements the server side of the secure channel (docs/reference/kms-protocol.md §3).
 //
 // Create a Server with New and call Serve for each connection. A Handler supplies the application
 // protocol: its timeouts, the frames it allows and the meaning of a message.

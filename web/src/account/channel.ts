@@ -1,4 +1,4 @@
-// The secure channel to a service of the customer's (docs/kms-protocol.md §3):
+// The secure channel to a service of the customer's (docs/reference/kms-protocol.md §3):
 // who it is, the handshake, and the sealing of texts. Carries nothing itself.
 
 import { Failure } from '../api';

@@ -31,7 +31,7 @@ export async function sign({ key }: Device, message: Bytes): Promise<Bytes> {
   return new Uint8Array(await subtle.sign(key.algorithm.name === 'ECDSA' ? { name: 'ECDSA', hash: 'SHA-256' } : 'Ed25519', key, message));
 }
 
-/** What shows a KMS that the session is the device's (docs/kms-protocol.md §4). */
+/** What shows a KMS that the session is the device's (docs/reference/kms-protocol.md §4). */
 export function signSession(d: Device, binding: Bytes): Promise<Bytes> {
   return sign(d, concat(utf8('sotto kms 1 client'), integer(0, 1), binding));
 }

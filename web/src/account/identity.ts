@@ -1,5 +1,5 @@
 // The client of the identity service: its HTTP API inside the sealed channel, each
-// request proved by a key of this browser (docs/identity.md §1.1, §2).
+// request proved by a key of this browser (docs/reference/identity-api.md §1.1, §2).
 
 import { Failure } from '../api';
 import { proof, random } from './device';

@@ -1,4 +1,4 @@
-// The two KEMs of the channel (docs/kms-protocol.md §3), on WebCrypto. Private
+// The two KEMs of the channel (docs/reference/kms-protocol.md §3), on WebCrypto. Private
 // keys cannot leave it: only what was agreed on does.
 
 import { concat, integer, malformed, utf8 } from './bytes';

@@ -1,4 +1,4 @@
-// The client of the key service (docs/kms-protocol.md §2, §4). Keys come out of it
+// The client of the key service (docs/reference/kms-protocol.md §2, §4). Keys come out of it
 // as CryptoKeys that encrypt and decrypt and cannot be read.
 
 import { Failure } from '../api';

@@ -1,6 +1,6 @@
 // Whom this browser believes to be the identity service. The appliance says so the
 // first time; from then on only the service that could prove itself by the same
-// certificates is spoken to, and a change is a person's decision (docs/identity.md).
+// certificates is spoken to, and a change is a person's decision (docs/security.md).
 
 import { Failure } from '../api';
 import { equal, fromBase64, hex } from './bytes';
