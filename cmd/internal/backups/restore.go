@@ -6,13 +6,17 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"filippo.io/age"
 
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // RestoreConfig configures Restore.
@@ -30,7 +34,7 @@ func Restore(ctx context.Context, c RestoreConfig, target Target, out io.Writer)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
-	from := archive{identities: identities}
+	from := archive{name: c.From, kind: target.kind(), identities: identities}
 	file, err := os.Open(c.From)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
@@ -56,14 +60,22 @@ func Restore(ctx context.Context, c RestoreConfig, target Target, out io.Writer)
 
 // archive is a backup, with its full backup if it is incremental.
 type archive struct {
-	file, full io.Reader // full may be nil
+	name       string
+	kind       datadir.Kind // the service that the backup must be of
+	file, full io.Reader    // full may be nil
 	identities []age.Identity
 }
 
 func (f archive) open(dir string) (*backup.Opened, error) {
 	o, err := backup.Open(f.file, dir, f.identities...)
-	if err != nil || f.full == nil || o.Manifest.Full == "" {
-		return o, err
+	if err != nil {
+		return nil, err
+	}
+	if err := f.kind.CheckBackup(f.name, slices.Sorted(maps.Keys(o.Manifest.Versions))); err != nil {
+		return nil, errors.Join(fmt.Errorf("restore: %w", err), o.Close())
+	}
+	if f.full == nil || o.Manifest.Full == "" {
+		return o, nil
 	}
 	if err := o.Complete(f.full, f.identities...); err != nil {
 		return nil, errors.Join(err, o.Close())
@@ -85,6 +97,9 @@ func (c RestoreConfig) verify(ctx context.Context, out io.Writer, target Target,
 }
 
 func (c RestoreConfig) restore(ctx context.Context, out io.Writer, target Target, from archive) (err error) {
+	if err := checkDestination(ctx, target); err != nil {
+		return fmt.Errorf("restore: %w", err)
+	}
 	lock, err := supervisor.Lock(target.Dir)
 	if err != nil {
 		return err
@@ -104,4 +119,14 @@ func (c RestoreConfig) restore(ctx context.Context, out io.Writer, target Target
 	}
 	fmt.Fprintf(out, "%s: restored %s\n", target.Dir, summarize(o.Manifest))
 	return nil
+}
+
+// checkDestination refuses a directory or an SQLite database of another service. A PostgreSQL
+// database needs no check, because only an empty one is accepted.
+func checkDestination(ctx context.Context, target Target) error {
+	if err := target.kind().CheckDirectory(target.Dir, "restore"); err != nil || store.Remote(target.Store.Database) {
+		return err
+	}
+	domains, _ := store.SQLiteDomains(ctx, target.Store.Database) // A missing or damaged database may be replaced.
+	return target.kind().CheckDatabase(target.Store.Database, domains)
 }

@@ -4,8 +4,11 @@
 package backups
 
 import (
+	"path/filepath"
+
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -21,11 +24,15 @@ type Target struct {
 	ownUser bool // Dir belongs to a service, which may run as its own user
 }
 
+// installationFile is in every backup, so that a restored installation can prune the backups of its
+// origin.
+var installationFile = filepath.Join(datadir.BackupState(""), regular.InstallationFile)
+
 // Core returns the target of the appliance itself.
 func Core(cfg config.Config, dir string) Target {
 	return Target{
 		Name: "core", Dir: dir, Store: datadir.CoreStore(dir, cfg),
-		Files: []string{"seed", "owner-token", "webhook-secret", "admin", "tls"},
+		Files: []string{"seed", "owner-token", "webhook-secret", "admin", "tls", installationFile},
 	}
 }
 
@@ -33,7 +40,7 @@ func Core(cfg config.Config, dir string) Target {
 func KMS(dir, database string) Target {
 	return Target{
 		Name: "kms", Dir: dir, Store: datadir.KMSStore(dir, database), ownUser: true,
-		Files: []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem"},
+		Files: []string{"static-seed", "certificate.pem", "certificate-key.pem", "issuers.pem", installationFile},
 	}
 }
 
@@ -41,9 +48,11 @@ func KMS(dir, database string) Target {
 func Identity(dir, database string) Target {
 	return Target{
 		Name: "identity", Dir: dir, Store: datadir.IdentityStore(dir, database), ownUser: true,
-		Files: []string{"seed", "static-seed", "certificate.pem", "certificate-key.pem"},
+		Files: []string{"seed", "static-seed", "certificate.pem", "certificate-key.pem", installationFile},
 	}
 }
+
+func (t Target) kind() datadir.Kind { return datadir.Kind(t.Name) }
 
 func (t Target) source(version string) backup.Source {
 	return backup.Source{Dir: t.Dir, Files: t.Files, Store: t.Store, Program: version}

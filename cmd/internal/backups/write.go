@@ -23,6 +23,9 @@ type WriteConfig struct {
 // Write writes a backup of the target and prints a summary to out. The output file appears only
 // once it is complete.
 func Write(ctx context.Context, c WriteConfig, target Target, out io.Writer) error {
+	if err := target.kind().CheckDirectory(target.Dir, "backup"); err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
 	recipients, err := c.recipients()
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
