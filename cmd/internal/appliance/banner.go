@@ -18,10 +18,22 @@ func (a *appliance) printBanner() {
 		fmt.Fprintf(&b, "               %s\n", u)
 	}
 	fmt.Fprintf(&b, "  Owner token  %s\n", a.meetings.ownerToken)
-	fmt.Fprintf(&b, "               required to create a meeting from another machine\n")
+	if a.cfg.Server.LoopbackTrusted() {
+		fmt.Fprintf(&b, "               required to create a meeting from another machine\n")
+	} else {
+		fmt.Fprintf(&b, "               required to create a meeting, also from this machine\n")
+	}
 	fmt.Fprintf(&b, "  Admin        %s, token in %s\n", in.Admin, datadir.AdminToken(a.dir))
 	fmt.Fprintf(&b, "  Media        UDP port %d\n", a.meetings.node.LocalAddr().Port())
 	fmt.Fprintf(&b, "  Data         %s\n", a.dir)
+	if a.cfg.Server.LoopbackTrusted() {
+		fmt.Fprintf(&b, "\n  Requests from this machine need no token. Behind a reverse proxy on this machine,\n")
+		if a.cfg.Server.TrustLoopback {
+			fmt.Fprintf(&b, "  anyone could create meetings: remove server.trust_loopback and set server.url.\n")
+		} else {
+			fmt.Fprintf(&b, "  anyone could create meetings: set server.url to the public address.\n")
+		}
+	}
 	if a.cfg.TLS.CertFile == "" {
 		fmt.Fprintf(&b, "\n  The certificate is self-signed, so browsers show a warning on the first visit.\n")
 	}

@@ -164,7 +164,8 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	}
 
 	mux := http.NewServeMux()
-	var frontend http.Handler = ws.New(m.service, ws.Config{Origins: origins(cfg.Server.URL), Embedders: cfg.Server.Embedders}, log)
+	hosts, distrustLoopback := origins(cfg.Server.URL), !cfg.Server.LoopbackTrusted()
+	var frontend http.Handler = ws.New(m.service, ws.Config{Origins: hosts, Embedders: cfg.Server.Embedders, DistrustLoopback: distrustLoopback}, log)
 	if m.identity != nil {
 		frontend = m.identity.accounts.Middleware(frontend)
 		m.identity.mount(mux)
@@ -173,7 +174,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	for _, pattern := range ws.Patterns() {
 		mux.Handle(pattern, frontend)
 	}
-	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: origins(cfg.Server.URL)}, log), log)
+	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}, log), log)
 	for _, pattern := range whip.Patterns() {
 		mux.Handle(pattern, streams)
 	}
