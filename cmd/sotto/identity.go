@@ -24,6 +24,7 @@ type identityServe struct {
 	SocketDir   string        `name:"door" help:"Directory for the Unix sockets that the appliance and the KMS connect to (default: <data>-door)." placeholder:"DIR"`
 	AdminSocket string        `name:"admin" help:"Unix socket for the operator (default: <data>/admin.sock)." placeholder:"PATH"`
 	Listen      string        `help:"Address to serve HTTPS on. Requires --cert; not needed behind an appliance." placeholder:"HOST:PORT"`
+	PerSource   int           `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
 	Backups     scheduleFlags `embed:"" prefix:"backup-"`
 	endpointFlags
 }
@@ -42,7 +43,7 @@ func (c identityServe) serve(ctx context.Context, env environment) error {
 	}
 	return identityserver.Run(ctx, identityserver.Config{
 		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots,
-		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen,
+		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: version, Stdout: env.out, Stderr: env.err,
 	})

@@ -63,6 +63,10 @@ func Run(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Release()) }()
+	if kind := datadir.Detect(opts.DataDir); kind == datadir.KindKMS || kind == datadir.KindIdentity {
+		log.Warn("the data directory holds the files of a service, which the appliance does not use from there",
+			"service", kind, "expected", datadir.OfService(opts.DataDir, string(kind)))
+	}
 
 	a := &appliance{opts: opts, cfg: opts.Config, dir: opts.DataDir, log: log, logs: logs}
 	if err := a.start(ctx); err != nil {
@@ -114,17 +118,21 @@ func (a *appliance) start(ctx context.Context) error {
 		return err
 	}
 	metrics := obs.NewMetrics(a.opts.Version)
-	if a.port, err = listenHTTPS(a.cfg, a.cert); err != nil {
+	limiter, timeouts := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log), new(httpserver.Timeouts)
+	httpserver.Expose(metrics, limiter, timeouts)
+	if a.port, err = listenHTTPS(a.cfg, a.cert, limiter); err != nil {
 		return err
 	}
 	obs.Expose(metrics, "sotto_port", "Connections to the HTTPS port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
 	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.log, metrics); err != nil {
 		return err
 	}
-	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, a.log)
-	if a.admin, err = httpserver.Listen(a.cfg.Server.AdminListen, adminCert, a.adminHandler(adminToken, metrics), a.log); err != nil {
+	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, timeouts, a.log)
+	adminPort, err := net.Listen("tcp", a.cfg.Server.AdminListen)
+	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
+	a.admin = httpserver.OnListener(limiter.Wrap(adminPort), adminCert, a.adminHandler(adminToken, metrics), timeouts, a.log)
 	a.meetings.url = a.url() // only known now, because the port may be 0
 	if err := a.startServicesAndBackups(metrics); err != nil {
 		return err
@@ -149,12 +157,12 @@ func (a *appliance) start(ctx context.Context) error {
 }
 
 // listenHTTPS opens the TCP port that carries HTTPS, TURN and ICE-TCP.
-func listenHTTPS(cfg config.Config, cert *tlscert.Source) (*tcpmux.Mux, error) {
+func listenHTTPS(cfg config.Config, cert *tlscert.Source, limiter *httpserver.Limiter) (*tcpmux.Mux, error) {
 	l, err := net.Listen("tcp", cfg.Server.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
-	return tcpmux.New(l, tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
+	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
 }
 
 func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) http.Handler {

@@ -1,5 +1,12 @@
 // Package httpserver builds the HTTP servers of the appliance, the KMS and the identity service, so
-// that their timeouts and limits are set in one place.
+// that their timeouts and limits are set in one place. On all of them:
+//   - request headers must arrive within 10 s;
+//   - a request body may pause for 15 s and must average 500 bytes/s;
+//   - a response is aborted when a write makes no progress for 60 s;
+//   - the time a handler takes is not limited, so event streams and long downloads work, and a
+//     hijacked connection (WebSocket) has no deadline.
+//
+// A TCP listener from [Limiter.Wrap] also limits the connections of each source.
 package httpserver
 
 import (
@@ -9,11 +16,33 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
 )
+
+const (
+	headerTimeout = 10 * time.Second
+	// bodyTimeout is the waiting time that a request body starts with and can save up. Every
+	// minBodyRate bytes received earn one second back.
+	bodyTimeout  = 15 * time.Second
+	minBodyRate  = 500
+	writeTimeout = 60 * time.Second
+	// writeChunk is the most that is written under one deadline.
+	writeChunk = 32 << 10
+	// idleTimeout is short because the web client keeps a WebSocket, and an idle HTTP connection
+	// costs twice as much.
+	idleTimeout        = 30 * time.Second
+	serviceIdleTimeout = time.Minute
+	maxHeaderBytes     = 16 << 10
+)
+
+// Timeouts counts requests that were aborted because the client stalled.
+type Timeouts struct {
+	Body, Write atomic.Uint64
+}
 
 // Server is an HTTPS server of the appliance with its listener.
 type Server struct {
@@ -30,8 +59,8 @@ func TLSConfig(cert *tlscert.Source) *tls.Config {
 }
 
 // OnMux returns a server for the HTTP connections of a shared TCP port.
-func OnMux(mux *tcpmux.Mux, cert *tlscert.Source, h http.Handler, log *slog.Logger) *Server {
-	s := newServer(cert, withTLSState(h), log)
+func OnMux(mux *tcpmux.Mux, cert *tlscert.Source, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
+	s := newServer(cert, withTLSState(h), timeouts, log)
 	s.listener, s.listenerTLS, s.http.TLSConfig = mux.Web, true, TLSConfig(cert)
 	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
 	return s
@@ -50,27 +79,33 @@ func withTLSState(h http.Handler) http.Handler {
 	})
 }
 
-// Listen returns a server with a TCP port of its own.
-func Listen(addr string, cert *tlscert.Source, h http.Handler, log *slog.Logger) (*Server, error) {
-	l, err := net.Listen("tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	s := newServer(cert, h, log)
+// OnListener returns a server for a TCP port of its own.
+func OnListener(l net.Listener, cert *tlscert.Source, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
+	s := newServer(cert, h, timeouts, log)
 	s.listener = l
-	return s, nil
+	return s
 }
 
-func newServer(cert *tlscert.Source, h http.Handler, log *slog.Logger) *Server {
-	return &Server{http: &http.Server{
-		Handler:           h,
-		TLSConfig:         cert.TLSConfig(),
-		ReadHeaderTimeout: 10 * time.Second,
-		IdleTimeout:       30 * time.Second, // the web client keeps a WebSocket; an idle HTTP connection costs twice as much
-		MaxHeaderBytes:    16 << 10,
+func newServer(cert *tlscert.Source, h http.Handler, timeouts *Timeouts, log *slog.Logger) *Server {
+	server := newHTTPServer(h, timeouts, log)
+	server.TLSConfig = cert.TLSConfig()
+	return &Server{http: server}
+}
+
+func newHTTPServer(h http.Handler, timeouts *Timeouts, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler:           withDeadlines(h, timeouts),
+		ReadHeaderTimeout: headerTimeout,
+		// These two bound the requests that net/http answers itself, such as "OPTIONS *".
+		// withDeadlines replaces them for all others.
+		ReadTimeout:    bodyTimeout,
+		WriteTimeout:   writeTimeout,
+		IdleTimeout:    idleTimeout,
+		MaxHeaderBytes: maxHeaderBytes,
+		HTTP2:          &http.HTTP2Config{WriteByteTimeout: writeTimeout},
 		// Mostly TLS handshakes aborted by scanners, or by browsers that reject the certificate.
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}}
+	}
 }
 
 // Addr returns the listener's address.
@@ -117,10 +152,9 @@ func ServiceTLS(l net.Listener, certFile, keyFile string, h http.Handler, log *s
 }
 
 func newServiceServer(h http.Handler, log *slog.Logger) *http.Server {
-	return &http.Server{
-		Handler: h, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}
+	server := newHTTPServer(h, new(Timeouts), log)
+	server.IdleTimeout = serviceIdleTimeout
+	return server
 }
 
 func ignoreClosed(err error) error {

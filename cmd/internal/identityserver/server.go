@@ -34,10 +34,11 @@ import (
 
 // Config configures Run. The help of `sotto identity serve` describes each option and its default.
 type Config struct {
-	Data, Domain, Database string
-	KMSRoots               string // PEM file
-	SocketDir, AdminSocket string
-	Listen                 string // address for HTTPS; empty: none
+	Data, Domain, Database  string
+	KMSRoots                string // PEM file
+	SocketDir, AdminSocket  string
+	Listen                  string // address for HTTPS; empty: none
+	MaxConnectionsPerSource int    // to Listen; 0: no limit
 
 	Endpoint service.Endpoint
 	Backups  backups.Schedule
@@ -52,6 +53,9 @@ func (c *Config) applyDefaults() error {
 	c.AdminSocket = cmp.Or(c.AdminSocket, filepath.Join(c.Data, datadir.IdentityAdminSocket))
 	if c.Listen != "" && c.Endpoint.Cert == "" {
 		return errors.New("identity: --listen requires --cert, because browsers and other services do not trust a self-signed certificate")
+	}
+	if c.MaxConnectionsPerSource < 0 {
+		return errors.New("identity: --max-connections-per-source must be 0 (no limit) or more")
 	}
 	return c.Endpoint.Validate()
 }
@@ -154,6 +158,7 @@ func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelSe
 		if err != nil {
 			return fail(err)
 		}
+		l = httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l)
 		group.Go("https", httpserver.ServiceTLS(l, c.Endpoint.Cert, c.Endpoint.Key, svc, log))
 	}
 	if c.Endpoint.Relay != "" {

@@ -1,0 +1,160 @@
+package httpserver
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+)
+
+// withDeadlines moves the read and write deadlines of each request forward as data flows.
+func withDeadlines(next http.Handler, timeouts *Timeouts) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		out := &response{ResponseWriter: w, control: http.NewResponseController(w), timeouts: timeouts, http2: r.ProtoMajor == 2}
+		defer out.finish()
+		out.disarmWrite()
+		if r.Body != http.NoBody {
+			out.pauseRead()
+			r = r.WithContext(r.Context()) // a copy: net/http inspects the type of the original body
+			r.Body = &body{ReadCloser: r.Body, response: out, credit: bodyTimeout}
+		}
+		next.ServeHTTP(out, r)
+	})
+}
+
+// response is a ResponseWriter whose writes time out. Errors from setting a deadline are ignored:
+// they mean that the connection is closed, which the next read or write reports.
+type response struct {
+	http.ResponseWriter
+	control  *http.ResponseController
+	timeouts *Timeouts
+	http2    bool
+	timedOut bool
+
+	mu       sync.Mutex // A reverse proxy may still read the body after the handler has returned.
+	released bool       // The handler has returned or hijacked the connection.
+}
+
+// Unwrap is for http.ResponseController.
+func (w *response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter. Informational headers are sent at once.
+func (w *response) WriteHeader(status int) {
+	if status < http.StatusOK {
+		w.armWrite()
+		defer w.disarmWrite()
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (w *response) Write(p []byte) (written int, err error) {
+	defer w.disarmWrite()
+	for {
+		w.armWrite()
+		n, err := w.ResponseWriter.Write(p[written:min(written+writeChunk, len(p))])
+		if written += n; err != nil || written == len(p) {
+			return written, w.countTimeout(err)
+		}
+	}
+}
+
+// Flush implements http.Flusher.
+func (w *response) Flush() { _ = w.FlushError() }
+
+// FlushError is for http.ResponseController.
+func (w *response) FlushError() error {
+	w.armWrite()
+	defer w.disarmWrite()
+	return w.countTimeout(w.control.Flush())
+}
+
+// Hijack implements http.Hijacker. net/http clears the connection's deadlines.
+func (w *response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	conn, buffers, err := w.control.Hijack()
+	w.released = w.released || err == nil
+	return conn, buffers, err
+}
+
+func (w *response) countTimeout(err error) error {
+	if !w.timedOut && errors.Is(err, os.ErrDeadlineExceeded) {
+		w.timedOut = true
+		w.timeouts.Write.Add(1)
+	}
+	return err
+}
+
+// finish bounds the flush that follows the handler.
+func (w *response) finish() {
+	w.armWrite()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.released = true
+}
+
+func (w *response) armRead(timeout time.Duration) {
+	w.setDeadline(w.control.SetReadDeadline, time.Now().Add(timeout))
+}
+
+// pauseRead sets the read deadline for the time in which the handler is not reading the body. On
+// HTTP/1 it bounds net/http, which discards an unread body before it responds. HTTP/2 discards
+// nothing, and a deadline would end the body while the handler is busy.
+func (w *response) pauseRead() {
+	if w.http2 {
+		w.setDeadline(w.control.SetReadDeadline, time.Time{})
+	} else {
+		w.armRead(bodyTimeout)
+	}
+}
+
+func (w *response) armWrite() {
+	w.setDeadline(w.control.SetWriteDeadline, time.Now().Add(writeTimeout))
+}
+
+// disarmWrite stops the write deadline of an HTTP/2 stream, which would reset the stream even
+// while nothing is being written. An HTTP/1 deadline affects only writes.
+func (w *response) disarmWrite() {
+	if w.http2 {
+		w.setDeadline(w.control.SetWriteDeadline, time.Time{})
+	}
+}
+
+func (w *response) setDeadline(set func(time.Time) error, deadline time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.released {
+		_ = set(deadline)
+	}
+}
+
+// body is a request body that must keep arriving. Only time spent waiting in Read counts.
+type body struct {
+	io.ReadCloser
+	response *response
+	credit   time.Duration // remaining waiting time
+	err      error
+}
+
+// Read implements io.Reader.
+func (b *body) Read(p []byte) (int, error) {
+	if b.err != nil {
+		// After the body net/http waits for a disconnect; a deadline would cancel the request.
+		return 0, b.err
+	}
+	start := time.Now()
+	b.response.armRead(b.credit)
+	n, err := b.ReadCloser.Read(p)
+	b.credit = min(b.credit-time.Since(start)+time.Duration(n)*time.Second/minBodyRate, bodyTimeout)
+	if b.err = err; errors.Is(err, os.ErrDeadlineExceeded) {
+		b.response.timeouts.Body.Add(1)
+	} else if err == nil {
+		b.response.pauseRead()
+	}
+	return n, err
+}
