@@ -1,12 +1,11 @@
-// Package config owns the configuration of the appliance: one struct, whose
-// tags make the annotated document that `sotto config` prints, and from which
-// everything else about the file follows.
+// Package config defines and loads the server's TOML configuration. The tags of [Config] generate
+// the annotated file that `sotto config` prints.
 //
-// It promises that a file with an unknown key, a wrong type or an impossible
-// value is refused as a whole, each problem with its line and key, and that
-// the zero file is a working laptop. What a running process can take over and
-// what it cannot are two types, Live and Static. It opens no listener and
-// knows no part of the appliance: cmd hands the values on.
+// Call [LoadFile]. The package guarantees that:
+//   - a file with an unknown key, a wrong type or an invalid value is rejected as a whole, and each
+//     problem is reported with its line and key;
+//   - an empty file is a working configuration for a single machine;
+//   - settings that can be reloaded ([Live]) are a separate type from those that cannot ([Static]).
 package config
 
 import (
@@ -23,45 +22,45 @@ type Config struct {
 	Live
 }
 
-// Static is what a process takes once, at its start.
+// Static holds the settings that are read only at startup.
 type Static struct {
-	Server    Server    `toml:"server" doc:"The web page, signaling and the admin interface."`
-	Media     Media     `toml:"media" doc:"Audio and video. All media of all meetings goes through one UDP port."`
-	Store     Store     `toml:"store" doc:"The database of what must not be lost."`
-	TURN      TURN      `toml:"turn" doc:"A relay for clients that nothing else reaches (RFC 8656)."`
-	Activity  Activity  `toml:"activity" doc:"The record of what administrators do, who comes and goes in meetings, who is refused, and what fails. Ids, never what is said, shown or written."`
-	Recording Recording `toml:"recording" doc:"Meetings written to disk when a host asks for it. Everybody in the meeting sees that it happens."`
-	Backup    Backup    `toml:"backup" doc:"Backups that the appliance makes by itself, of the key service and the identity service that it runs, too. They are encrypted, for places that are not to be trusted."`
-	Webhooks  Webhooks  `toml:"webhooks" doc:"Services elsewhere that are told how meetings live: who comes and goes, never what is said or written."`
-	KMS       KMS       `toml:"kms" doc:"The key service of an organisation. Its clients come through the appliance, which carries what they say to each other and cannot read it."`
-	Identity  Identity  `toml:"identity" doc:"The identity service of an organisation: who has an account. Its clients come through the appliance, which cannot read what they say to it."`
+	Server    Server    `toml:"server" doc:"The web client, signaling and the admin interface."`
+	Media     Media     `toml:"media" doc:"Audio and video. All meetings share one UDP port."`
+	Store     Store     `toml:"store" doc:"The database for persistent state."`
+	TURN      TURN      `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
+	Activity  Activity  `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
+	Recording Recording `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
+	Backup    Backup    `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
+	Webhooks  Webhooks  `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
+	KMS       KMS       `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
+	Identity  Identity  `toml:"identity" doc:"The organisation's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
 }
 
-// TURN is the relay for clients that nothing else reaches. It is off until somebody turns it on: it opens ports of its own, and
-// relays to addresses elsewhere.
+// TURN configures the relay. It is off by default, because it opens more ports and sends traffic
+// to other hosts.
 type TURN struct {
-	Enabled         bool     `toml:"enabled" doc:"Whether there is a TURN server. Participants of meetings get credentials for it when they join."`
-	Listen          string   `toml:"listen" doc:"Address of TURN over UDP and TCP. Without a host part: all addresses that the machine has at the start."`
-	TLSListen       string   `toml:"tls_listen" doc:"Address of TURN over DTLS and TLS, with the certificate of the page. Empty: none."`
-	SharedPorts     bool     `toml:"shared_ports" doc:"Whether TURN is spoken on the ports of meetings, too: over UDP on that of media, over TCP and TLS on that of the page."`
-	Realm           string   `toml:"realm" doc:"Realm that users and passwords belong to."`
-	Users           []string `toml:"users" doc:"Users that are always let in, each as \"name:password\"."`
-	Secrets         []string `toml:"secrets" doc:"Secrets shared with whoever hands out time-limited credentials (coturn's static-auth-secret). All of them are believed."`
-	RelayAddresses  []string `toml:"relay_addresses" doc:"Addresses of this machine that are relayed from, one for each family. Empty: its first ones."`
-	FirstPort       int      `toml:"first_port" doc:"First UDP or TCP port to relay from."`
-	LastPort        int      `toml:"last_port" doc:"Last port to relay from."`
-	AllowPeers      []string `toml:"allow_peers" doc:"Networks such as \"10.1.0.0/16\" that are relayed to though they are private or this machine's."`
-	DenyPeers       []string `toml:"deny_peers" doc:"Networks that are not relayed to."`
-	Allocations     int      `toml:"allocations" doc:"Most allocations at one time."`
-	UserAllocations int      `toml:"user_allocations" doc:"Most allocations of one user at one time."`
-	Alternates      []string `toml:"alternate_servers" doc:"Servers, as \"address:port\", that clients are sent to when all allocations are taken (coturn's alternate-server, which sends them away in any case)."`
-	UserBytes       int      `toml:"user_bytes_per_second" doc:"Most that one user may relay, in both directions together. 0: no limit."`
-	TotalBytes      int      `toml:"total_bytes_per_second" doc:"Most that all users may relay. 0: no limit."`
-	Engine          string   `toml:"engine" doc:"What relays channels bound over UDP. auto: the kernel, by eBPF, where it is allowed and on interfaces that take it, else as batch. tcx: the kernel, or no start. xdp: the same in the drivers of network cards that can, which is cheaper there; some drivers are known to fail under it, so try yours. batch: user space, many packets at a time. off: the server itself. doctor says which it is."`
-	Guard           bool     `toml:"guard" doc:"Whether the kernel, where it relays, drops what strangers send to listen over UDP that is no STUN, or more than 100 packets per second and address. Nobody with an allocation is ever stopped."`
-	AllowSources    []string `toml:"allow_sources" doc:"Networks from which the guard takes any number of packets."`
-	DenySources     []string `toml:"deny_sources" doc:"Networks that get nothing of the relay, over whatever transport, with or without the guard. They may still take part in meetings. The longer prefix counts, also of allow_sources."`
-	Realms          []Realm  `toml:"realms" doc:"Further realms, each a [[turn.realms]] table with a name, what it serves (addresses of this machine, TLS server names, origins), and users, secrets, allow_peers, deny_peers, allocations, user_allocations, user_bytes_per_second, total_bytes_per_second of its own."`
+	Enabled         bool     `toml:"enabled" doc:"Run a TURN server. Participants receive credentials for it when they join a meeting."`
+	Listen          string   `toml:"listen" doc:"Listen address for TURN over UDP and TCP. An empty host means every address that the machine has at startup."`
+	TLSListen       string   `toml:"tls_listen" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
+	SharedPorts     bool     `toml:"shared_ports" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
+	Realm           string   `toml:"realm" doc:"Authentication realm of users and secrets."`
+	Users           []string `toml:"users" doc:"Static credentials, each as \"name:password\"."`
+	Secrets         []string `toml:"secrets" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated."`
+	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's first address of each family."`
+	FirstPort       int      `toml:"first_port" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
+	LastPort        int      `toml:"last_port" doc:"Highest port of relayed addresses."`
+	AllowPeers      []string `toml:"allow_peers" doc:"Peer networks, such as \"10.1.0.0/16\", to relay to even though they are private or local to this machine."`
+	DenyPeers       []string `toml:"deny_peers" doc:"Peer networks not to relay to."`
+	Allocations     int      `toml:"allocations" doc:"Maximum number of concurrent allocations."`
+	UserAllocations int      `toml:"user_allocations" doc:"Maximum number of concurrent allocations per user."`
+	Alternates      []string `toml:"alternate_servers" doc:"Servers, each as \"address:port\", to redirect clients to when all allocations are in use. Unlike coturn's alternate-server, this does not redirect while there is capacity."`
+	UserBytes       int      `toml:"user_bytes_per_second" doc:"Bandwidth limit per user, for both directions together. 0 means no limit."`
+	TotalBytes      int      `toml:"total_bytes_per_second" doc:"Bandwidth limit for all users together. 0 means no limit."`
+	Engine          string   `toml:"engine" doc:"Engine that relays channels bound over UDP. \"auto\": eBPF in the kernel where it is permitted and the interface supports it, otherwise \"batch\". \"tcx\": eBPF in the kernel; startup fails if it is unavailable. \"xdp\": like \"tcx\", but in the network driver where supported, which costs less CPU; some drivers are known to fail with XDP, so test yours. \"batch\": batched relaying in user space. \"off\": no offload; the TURN server relays each packet. The doctor command reports the engine in use."`
+	Guard           bool     `toml:"guard" doc:"Filter UDP traffic to turn.listen with eBPF. From sources without an allocation, packets other than STUN are dropped and STUN is limited to 100 packets/s per address. Clients with an allocation are never filtered. Takes effect only while the kernel relays."`
+	AllowSources    []string `toml:"allow_sources" doc:"Source networks that are exempt from the guard's rate limit."`
+	DenySources     []string `toml:"deny_sources" doc:"Source networks that may not use TURN over any transport, with or without the guard. They can still join meetings. The longest matching prefix of deny_sources and allow_sources applies."`
+	Realms          []Realm  `toml:"realms" doc:"Additional realms, each a [[turn.realms]] table with these keys: name; serves (the local addresses, TLS server names and origins that select the realm); and its own users, secrets, allow_peers, deny_peers, allocations, user_allocations, user_bytes_per_second and total_bytes_per_second."`
 }
 
 // The engines of TURN.
@@ -73,7 +72,7 @@ const (
 	EngineOff   = "off"
 )
 
-// Realm is one more world of TURN users.
+// Realm is an additional TURN realm with its own users, peers and quotas.
 type Realm struct {
 	Name            string   `toml:"name"`
 	Serves          []string `toml:"serves"`
@@ -87,103 +86,102 @@ type Realm struct {
 	TotalBytes      int      `toml:"total_bytes_per_second"`
 }
 
-// Live is what SIGHUP changes in a running process.
+// Live holds the settings that SIGHUP reloads.
 type Live struct {
-	TLS TLS `toml:"tls" doc:"The certificate of the web page and of signaling. Changed files are noticed within seconds; no connection is dropped."`
-	Log Log `toml:"log" doc:"Lines on standard error, one for each event of a life."`
+	TLS TLS `toml:"tls" doc:"The HTTPS certificate for the web client and signaling. Changed files are picked up within seconds, without dropping connections."`
+	Log Log `toml:"log" doc:"Logging to standard error."`
 }
 
-// Server is where the appliance listens on TCP, and where it keeps things.
+// Server configures the TCP listeners and the data directory.
 type Server struct {
-	Listen      string   `toml:"listen" doc:"Address of HTTPS and WebSocket. Without a host part: all addresses, IPv4 and IPv6."`
-	URL         string   `toml:"url" doc:"How participants reach the page, such as \"https://meet.example.org\"; a proxy in front may give another name than the one this machine sees. Links made by the admin API begin with it, a self-signed certificate stands for it, and accounts count at it alone."`
-	Embedders   []string `toml:"embedders" doc:"Origins such as \"https://intranet.example.org\" whose pages may show the meeting room in a frame, and join meetings by the SDK. Others may not."`
-	AdminListen string   `toml:"admin_listen" doc:"Address of the admin interface: health, metrics and the admin API, over HTTPS. It belongs on loopback or an inside network."`
-	DataDir     string   `toml:"data_dir" doc:"Folder for keys, tokens and the certificate. Empty: /var/lib/sotto for root, else $XDG_STATE_HOME/sotto or ~/.local/state/sotto."`
+	Listen      string   `toml:"listen" doc:"Listen address for HTTPS and WebSocket. An empty host means all IPv4 and IPv6 addresses."`
+	URL         string   `toml:"url" doc:"Public URL of the server, such as \"https://meet.example.org\"; behind a reverse proxy, the URL of the proxy. Links from the admin API start with it, the self-signed certificate includes its host name, and account tokens are accepted only for this URL."`
+	Embedders   []string `toml:"embedders" doc:"Origins, such as \"https://intranet.example.org\", that may embed the meeting room in a frame and join meetings with the SDK. Other origins are refused."`
+	AdminListen string   `toml:"admin_listen" doc:"Listen address of the admin interface (health checks, metrics and the admin API, over HTTPS). Keep it on loopback or an internal network."`
+	DataDir     string   `toml:"data_dir" doc:"Directory for the database, keys, tokens and certificates. Empty selects /var/lib/sotto for root, otherwise $XDG_STATE_HOME/sotto or ~/.local/state/sotto."`
 
 	TrustLoopback           bool `toml:"trust_loopback" doc:"Let requests from this host create meetings and use WHIP and WHEP without a token even though url names a non-loopback host. Do not enable this behind a reverse proxy on the same host: every visitor would count as local. Has no effect if url is empty or names a loopback host; such requests are then always trusted."`
 	MaxConnectionsPerSource int  `toml:"max_connections_per_source" doc:"Maximum open TCP connections to listen and admin_listen from one IPv4 address or IPv6 /64 (twice as many from one /48). A source is also refused once it holds as many connections as the file descriptor limit leaves for all others. Loopback is exempt. Behind a proxy or load balancer on another host, set 0 (no limit)."`
 }
 
-// Media is where the appliance listens on UDP, and for how many.
+// Media configures the media port and its limits.
 type Media struct {
-	Port            int      `toml:"port" doc:"The UDP port of all media, on all addresses. The same number as HTTPS means one number in a firewall. 0: any free one."`
-	PublicAddresses []string `toml:"public_addresses" doc:"Addresses under which this machine is reached from elsewhere when it does not hold them itself (NAT, floating addresses). Its own are found without being named."`
-	MaxSessions     int      `toml:"max_sessions" doc:"Most participants with media at one time. Each may cost about 1 MiB of packets held for repair."`
-	MaxParticipants int      `toml:"max_participants" doc:"Most participants of one meeting."`
-	MaxViewers      int      `toml:"max_viewers" doc:"Most viewers of one meeting's broadcast (WHEP), who have no seat in it. They count as sessions."`
-	Loudest         int      `toml:"loudest" doc:"How many people are heard at a time by somebody in a meeting with more open microphones: those who speak. Whoever is pinned is heard besides."`
-	Videos          int      `toml:"videos" doc:"Most pictures sent to one participant at a time: pinned ones, screens, who spoke last, who came first. More than 24 are hard work for browsers."`
-	Data            bool     `toml:"data" doc:"Whether clients that ask for them get data channels: application data to the others in the meeting, hop by hop, over the media port. It costs nothing until one asks; Sotto's own page never does."`
-	TCP             bool     `toml:"tcp" doc:"Whether clients that UDP does not reach may send their media over TCP, to the port of the page (ICE-TCP, RFC 6544)."`
-	Shards          int      `toml:"shards" doc:"Threads that forward media, each with a socket of its own on the port. 0: one for each core."`
-	ReceiveBuffer   int      `toml:"receive_buffer" doc:"Bytes of UDP receive buffer to ask of the kernel; doctor says when it grants less."`
-	SendBuffer      int      `toml:"send_buffer" doc:"Bytes of UDP send buffer to ask of the kernel."`
+	Port            int      `toml:"port" doc:"UDP port for all media, on all addresses. By default it has the same number as the HTTPS port, to simplify firewall rules. 0 selects a free port."`
+	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Interface addresses are detected automatically."`
+	MaxSessions     int      `toml:"max_sessions" doc:"Maximum number of concurrent media sessions. Each may hold about 1 MiB of packets for retransmission."`
+	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting."`
+	MaxViewers      int      `toml:"max_viewers" doc:"Maximum number of broadcast (WHEP) viewers per meeting. Viewers are not participants, but count toward max_sessions."`
+	Loudest         int      `toml:"loudest" doc:"Number of active speakers whose audio is forwarded to each participant when more microphones than that are on. Pinned participants are heard in addition."`
+	Videos          int      `toml:"videos" doc:"Maximum number of video tracks sent to one participant. Priority goes to pinned videos, screen shares, recent speakers, then join order. More than 24 puts a heavy load on browsers."`
+	Data            bool     `toml:"data" doc:"Offer data channels to clients that request them. They carry application data between participants over the media port, encrypted hop by hop. They cost nothing until requested, and the built-in web client does not use them."`
+	TCP             bool     `toml:"tcp" doc:"Accept media over TCP on the HTTPS port (ICE-TCP, RFC 6544), for clients that cannot use UDP."`
+	Shards          int      `toml:"shards" doc:"Number of media forwarding threads, each with its own socket on the media port; at most 256. 0 means one per CPU core."`
+	ReceiveBuffer   int      `toml:"receive_buffer" doc:"UDP receive buffer size to request from the kernel, in bytes. The doctor command warns if the kernel grants less."`
+	SendBuffer      int      `toml:"send_buffer" doc:"UDP send buffer size to request from the kernel, in bytes."`
 }
 
-// Store names the database.
+// Store selects the database.
 type Store struct {
-	Database string `toml:"database" doc:"Empty: the file core.db in data_dir. Or the address of a PostgreSQL (15 or later), as postgres://user@host1,host2/name?sslmode=verify-full&passfile=FILE, with every node of it; the one that takes writes is found. The password belongs into the passfile."`
+	Database string `toml:"database" doc:"PostgreSQL (15 or later) URL, such as postgres://user@host1,host2/name?sslmode=verify-full&passfile=FILE. List every node; the writable one is selected. Put the password in the passfile. Empty selects the SQLite file core.db in server.data_dir."`
 }
 
-// Activity says how long what was done is known.
+// Activity configures the retention of the activity log.
 type Activity struct {
-	KeepDays int `toml:"keep_days" doc:"How many days it is kept in the database. 0: for ever."`
+	KeepDays int `toml:"keep_days" doc:"Days to keep entries in the database. 0 keeps them forever."`
 }
 
-// Recording says whether meetings may be recorded, and where to. It is off
-// until somebody turns it on: what people say in meetings is then on a disk of
-// the operator's, who has to know that, and may have to ask.
+// Recording configures meeting recording. It is off by default, because the operator then stores
+// the content of meetings and may need consent for that.
 type Recording struct {
-	Enabled   bool   `toml:"enabled" doc:"Whether hosts may record meetings. Off, no meeting is ever written to disk."`
-	Directory string `toml:"directory" doc:"Folder with a folder for each recording. Empty: recordings in data_dir. Nothing is ever deleted from it."`
-	MaxBytes  int    `toml:"max_bytes" doc:"Most that all recordings take together; at it recordings end and none begins. 0: no limit but the disk, of which 512 MiB always stay free."`
+	Enabled   bool   `toml:"enabled" doc:"Allow hosts to record meetings. If false, no meeting is written to disk."`
+	Directory string `toml:"directory" doc:"Directory for recordings, with one subdirectory each. A relative path starts at server.data_dir; empty selects \"recordings\" there. The server never deletes recordings."`
+	MaxBytes  int    `toml:"max_bytes" doc:"Maximum total size of all recordings. At the limit, running recordings stop and new ones are refused. 0 means no limit. In any case, 512 MiB of the disk stay free."`
 }
 
-// Backup says for whom backups are made, and where to. None is until both are said.
+// Backup configures scheduled backups, which need both Keys and To.
 type Backup struct {
-	Keys            []string `toml:"keys" doc:"Public age keys (\"age1…\", by age-keygen) that backups are encrypted for. The private ones belong elsewhere: without one no backup can be restored. Empty: no backups are made."`
-	To              []string `toml:"to" doc:"Where to, each with all backups: folders, which have to be there, such as one on a mounted share; and folders in buckets of S3-compatible stores, as \"https://host/bucket/folder\", with ?region=… behind it where the store does not tell."`
-	CredentialsFile string   `toml:"credentials_file" doc:"File with ID:SECRET of who may read, write, list and delete in the buckets."`
-	EveryHours      int      `toml:"every_hours" doc:"Hours from one backup to the next. It has what the last full one has not."`
-	FullHours       int      `toml:"full_hours" doc:"Hours from one full backup to the next."`
-	KeepDays        int      `toml:"keep_days" doc:"Days that backups are kept, and longer while a later one needs them."`
+	Keys            []string `toml:"keys" doc:"Public age keys (\"age1…\", from age-keygen) to encrypt backups to. Keep the private keys on another machine: a backup cannot be restored without one. Empty disables scheduled backups."`
+	To              []string `toml:"to" doc:"Destinations, each of which receives every backup. A destination is the absolute path of an existing directory, such as one on a mounted share, or a URL in an S3-compatible store, \"https://host/bucket/prefix\". Append ?region=NAME if the store does not report its region."`
+	CredentialsFile string   `toml:"credentials_file" doc:"File with the S3 credentials as ID:SECRET. They need permission to read, write, list and delete objects."`
+	EveryHours      int      `toml:"every_hours" doc:"Hours between backups. Those that are not full backups are incremental: they hold the changes since the last full one."`
+	FullHours       int      `toml:"full_hours" doc:"Hours between full backups."`
+	KeepDays        int      `toml:"keep_days" doc:"Days to keep backups. The three newest full backups, and any that a kept incremental backup needs, are kept longer. Only this installation's backups are removed."`
 }
 
-// Webhooks names who is told of meetings.
+// Webhooks lists the receivers of meeting events.
 type Webhooks struct {
-	URLs []string `toml:"urls" doc:"Addresses that get a signed POST when a meeting begins or ends, somebody comes or goes, or a recording begins or ends. The secret that signs is made at the first start, in webhook-secret in data_dir."`
+	URLs []string `toml:"urls" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, or a recording starts or stops. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
 }
 
-// KMS names the key service whose clients are carried.
+// KMS selects the key service that the server relays clients to.
 type KMS struct {
-	Domain         string   `toml:"domain" doc:"Mail domain of the organisation, in lower case; its keys cannot be moved to another one. Empty: no key service."`
-	Socket         string   `toml:"socket" doc:"Unix socket of a key service on this machine that somebody else runs (sotto kms serve). Empty: the appliance runs one itself, as a process with a folder and, for root, a user of its own, unless there is a relay_token_file."`
-	Sealed         bool     `toml:"sealed" doc:"Whether the key service that the appliance runs starts sealed, and waits for shares (sotto kms unseal). Off, a file beside its folder opens it."`
-	Peers          []string `toml:"peers" doc:"Key services of other organisations, each as \"example.net=wss://meet.example.net\": the one that the appliance runs fetches there what its users may have."`
-	PeerRootsFile  string   `toml:"peer_roots_file" doc:"PEM file of who certifies the key services of other organisations, and the appliances in front of them where this machine does not trust them anyhow. Empty: none is asked, and none may ask."`
-	RootsFile      string   `toml:"roots_file" doc:"PEM file of who certifies a key service that the appliance does not run itself: clients hear it from the identity service."`
-	RelayTokenFile string   `toml:"relay_token_file" doc:"File with the token, 16 characters at least, by which a key service elsewhere is known when it dials in; it opens no key. Empty: none may dial in."`
+	Domain         string   `toml:"domain" doc:"The organisation's email domain, in lower case. Keys cannot be moved to another domain. Empty disables the KMS."`
+	Socket         string   `toml:"socket" doc:"Unix socket of a KMS that is run separately on this machine (sotto kms serve). If this and relay_token_file are empty, the server runs a KMS as a child process with its own directory and, when started as root, its own user."`
+	Sealed         bool     `toml:"sealed" doc:"Start the child KMS sealed, so that it waits for key shares (sotto kms unseal). If false, it unseals itself with the key file kms-seal/key in server.data_dir."`
+	Peers          []string `toml:"peers" doc:"Key services of other organisations, each as \"example.net=wss://meet.example.net\". The child KMS fetches keys from them on behalf of its users."`
+	PeerRootsFile  string   `toml:"peer_roots_file" doc:"CA certificates (PEM) trusted for federated key services, and for the servers in front of them in addition to the system roots. Empty disables federation in both directions."`
+	RootsFile      string   `toml:"roots_file" doc:"CA certificates (PEM) of a KMS that is run separately. The identity service passes them on to clients."`
+	RelayTokenFile string   `toml:"relay_token_file" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
 }
 
-// Identity names the identity service whose accounts count.
+// Identity selects the identity service whose accounts the server accepts.
 type Identity struct {
-	Domain         string `toml:"domain" doc:"Name of the identity service, in lower case: the mail domain of the organisation. Empty: none, and nobody has an account."`
-	Folder         string `toml:"folder" doc:"Folder with the sockets of an identity service on this machine that somebody else runs (sotto identity serve). Empty: the appliance runs one itself, unless there is a relay_token_file."`
-	RootsFile      string `toml:"roots_file" doc:"PEM file of who certifies the identity service, which clients are handed. Empty: the one that it made itself, identity/certificate.pem in data_dir."`
-	RelayTokenFile string `toml:"relay_token_file" doc:"File with the token, 16 characters at least, by which an identity service elsewhere is known when it dials in. It needs a roots_file, too. Empty: none may dial in."`
+	Domain         string `toml:"domain" doc:"Name of the identity service: the organisation's email domain, in lower case. Empty disables the identity service and accounts."`
+	Folder         string `toml:"folder" doc:"Socket directory of an identity service that is run separately on this machine (sotto identity serve). If this and relay_token_file are empty, the server runs an identity service as a child process."`
+	RootsFile      string `toml:"roots_file" doc:"CA certificates (PEM) of the identity service, which the server passes on to clients. Empty selects the service's self-signed certificate, identity/certificate.pem in server.data_dir."`
+	RelayTokenFile string `toml:"relay_token_file" doc:"File with a token of at least 16 characters that authenticates a remote identity service when it connects to this server. Requires roots_file. If empty, no remote identity service may connect."`
 }
 
-// TLS names a certificate of one's own.
+// TLS selects the HTTPS certificate.
 type TLS struct {
-	CertFile string `toml:"cert_file" doc:"Certificate chain in PEM. Empty: a self-signed one, made at the first start and kept."`
-	KeyFile  string `toml:"key_file" doc:"Private key in PEM."`
+	CertFile string `toml:"cert_file" doc:"Certificate chain (PEM). If empty, a self-signed certificate is generated at the first start and reused."`
+	KeyFile  string `toml:"key_file" doc:"Private key of the certificate (PEM)."`
 }
 
-// Log says what is logged, and how.
+// Log configures the level and format of the log.
 type Log struct {
-	Level  string `toml:"level" doc:"Lowest level written: debug, info, warn or error."`
-	Format string `toml:"format" doc:"text or json."`
+	Level  string `toml:"level" doc:"Minimum log level: debug, info, warn or error."`
+	Format string `toml:"format" doc:"Log format: text or json."`
 }
 
 // Default returns the configuration of an empty file.
@@ -234,8 +232,8 @@ func LoadFile(name string) (Config, error) {
 	return Load(name, document)
 }
 
-// ResolveDataDir returns the folder for a configured data_dir, which may be
-// empty. A relative one counts from the working folder.
+// ResolveDataDir returns the absolute path for a configured data_dir, or the default if it is
+// empty. A relative path starts at the working directory.
 func ResolveDataDir(configured string, getenv func(string) string, uid int) (string, error) {
 	dir := configured
 	switch {

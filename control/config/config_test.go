@@ -102,7 +102,7 @@ func TestRefusedFiles(t *testing.T) {
 		{
 			"several unknown keys", "color = 1\n[server]\n\nlisten_admin = 3\n[median]\nport = 1\n",
 			[]string{
-				"f.toml:1: color: unknown key; `sotto config` prints the known ones",
+				"f.toml:1: color: unknown key; `sotto config` lists all keys",
 				"f.toml:4: server.listen_admin: unknown key; did you mean server.listen?",
 				"f.toml:5: median: unknown key; did you mean media?",
 			},
@@ -127,12 +127,12 @@ func TestRefusedFiles(t *testing.T) {
 			"values", "[server]\nlisten = \"8443\"\nadmin_listen = \"meet.example.org:1\"\nurl = \"http://x\"\n\n[media]\nport = 70000\nmax_sessions = 0\npublic_addresses = [\n  \"198.51.100.7\",\n  \"198.51.100.7:8443\",\n  \"0.0.0.0\",\n]\n[log]\nformat = \"xml\"\nlevel = \"loud\"\n",
 			[]string{
 				`f.toml:2: server.listen: "8443": want host:port`,
-				`f.toml:3: server.admin_listen: "meet.example.org:1": host must be an address`,
+				`f.toml:3: server.admin_listen: "meet.example.org:1": host must be a local IP address`,
 				`f.toml:4: server.url: "http://x": want https://`,
-				`f.toml:7: media.port: 70000: a port is 0 to 65535`,
+				`f.toml:7: media.port: 70000: want a port from 0 to 65535`,
 				`f.toml:8: media.max_sessions: 0: want more than 0`,
 				`f.toml:9: media.public_addresses: "198.51.100.7:8443": want an IPv4 or IPv6 address`,
-				`f.toml:9: media.public_addresses: "0.0.0.0": not an address that others can send to`,
+				`f.toml:9: media.public_addresses: "0.0.0.0": want a unicast address`,
 				`f.toml:15: log.format: "xml": want text or json`,
 				`f.toml:16: log.level: "loud": want debug`,
 			},
@@ -145,12 +145,12 @@ func TestRefusedFiles(t *testing.T) {
 			"realms", "[turn]\nrealm = \"\"\nusers = [\"a\"]\nalternate_servers = [\"turn.example.org:3478\"]\n\n[[turn.realms]]\nname = \"x\"\nallow_peers = [\"10\"]\n[[turn.realms]]\nname = \"x\"\nsecrets = [\"short\"]\nallocations = -1\n",
 			[]string{
 				`f.toml:2: turn.realm: "": want 1 to 127 bytes`,
-				`f.toml:3: turn.users: number 1: want name:password`,
+				`f.toml:3: turn.users: entry 1: want name:password`,
 				`f.toml:4: turn.alternate_servers: "turn.example.org:3478": want an address with a port`,
-				`f.toml:9: turn.realms: number 1: allow_peers: "10": want a network`,
-				`f.toml:9: turn.realms: number 2: secrets: number 1: want 16 characters or more`,
-				`f.toml:9: turn.realms: number 2: name: "x" is there already`,
-				`f.toml:9: turn.realms: number 2: allocations: -1: want 0 or more`,
+				`f.toml:9: turn.realms: entry 1: allow_peers: "10": want a network`,
+				`f.toml:9: turn.realms: entry 2: secrets: entry 1: want 16 characters or more`,
+				`f.toml:9: turn.realms: entry 2: name: duplicate realm "x"`,
+				`f.toml:9: turn.realms: entry 2: allocations: -1: want 0 or more`,
 			},
 		},
 		{
@@ -185,18 +185,18 @@ func TestRefusedFiles(t *testing.T) {
 		},
 		{
 			"backups without a place", "[backup]\nkeys = [\"age1wrong\"]\nkeep_days = 0\n",
-			[]string{`f.toml:2: backup.keys: want both keys and to`, `f.toml:2: backup.keys: want public keys`, `f.toml:3: backup.keep_days: 0: want 1 to`},
+			[]string{`f.toml:2: backup.keys: set both backup.keys`, `f.toml:2: backup.keys: want public keys`, `f.toml:3: backup.keep_days: 0: want 1 to`},
 		},
 		{
 			"backups to nowhere", "[backup]\nkeys = [\"age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p\"]\nto = [\"/mnt\", \"share\", \"https://u:secret@s3.example/b\", \"https://s3.example\", \"https://s3.example/b\"]\n",
 			[]string{
-				`f.toml:3: backup.to: want a folder`, `f.toml:3: backup.to: want a folder`, `f.toml:3: backup.to: want a folder`,
-				`f.toml:3: backup.to: a bucket, and no credentials_file`,
+				`f.toml:3: backup.to: want an absolute directory`, `f.toml:3: backup.to: want an absolute directory`, `f.toml:3: backup.to: want an absolute directory`,
+				`f.toml:3: backup.to: an S3 destination needs`,
 			},
 		},
 		{
 			"database elsewhere", "[store]\ndatabase = \"postgres://u@localhost,db.example.org/x\"\n",
-			[]string{`f.toml:2: store.database: a host elsewhere and no sslmode`},
+			[]string{`f.toml:2: store.database: remote host without sslmode`},
 		},
 		{
 			"half a certificate", "[tls]\nkey_file = \"k.pem\"\n",

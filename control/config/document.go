@@ -67,15 +67,15 @@ func entries(of any) iter.Seq[entry] {
 	}
 }
 
-// Document returns the annotated file that says exactly what c says.
+// Document returns c as an annotated TOML file.
 func Document(c Config) string {
 	var b strings.Builder
-	comment(&b, "Sotto. Every key with its default; leave out what you do not change. `sotto config check FILE` says with line numbers what is wrong with a file.")
+	comment(&b, "Sotto configuration. Every key is shown with its default and may be omitted. `sotto config check FILE` validates a file.")
 	for s := range sections(c) {
 		b.WriteByte('\n')
 		comment(&b, s.doc)
 		if s.live {
-			comment(&b, "Read again on SIGHUP.")
+			comment(&b, "This section is reloaded on SIGHUP.")
 		}
 		b.WriteString("[" + s.name + "]\n")
 		for e := range s.entries() {

@@ -149,7 +149,7 @@ func suggestion(key string) string {
 		}
 	}
 	if best == "" {
-		return "; `sotto config` prints the known ones"
+		return "; `sotto config` lists all keys"
 	}
 	return "; did you mean " + best + "?"
 }

@@ -31,7 +31,7 @@ func (c Config) validate() []Problem {
 	}
 	if u := c.Server.URL; u != "" {
 		if parsed, err := url.Parse(u); err != nil || parsed.Scheme != "https" || parsed.Host == "" || parsed.Path != "" || parsed.RawQuery != "" || parsed.Fragment != "" || parsed.User != nil {
-			wrong("server.url", "%q: want https://host or https://host:port, and nothing behind it", u)
+			wrong("server.url", "%q: want https://host or https://host:port, without a path or query", u)
 		}
 	}
 	if n := c.Server.MaxConnectionsPerSource; n < 0 {
@@ -39,19 +39,19 @@ func (c Config) validate() []Problem {
 	}
 	for _, e := range c.Server.Embedders {
 		if !isOrigin(e) {
-			wrong("server.embedders", "%q: want an origin as browsers write it, such as https://intranet.example.org; http only for localhost", e)
+			wrong("server.embedders", "%q: want an origin such as https://intranet.example.org, in lower case and without a path or default port; http is allowed only for localhost", e)
 		}
 	}
 	if p := c.Media.Port; p < 0 || p > 65535 {
-		wrong("media.port", "%d: a port is 0 to 65535", p)
+		wrong("media.port", "%d: want a port from 0 to 65535", p)
 	}
 	for _, a := range c.Media.PublicAddresses {
 		addr, err := netip.ParseAddr(a)
 		switch {
 		case err != nil:
-			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address, without a port; names are not looked up", a)
+			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address, without a port; host names are not resolved", a)
 		case addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != "":
-			wrong("media.public_addresses", "%q: not an address that others can send to", a)
+			wrong("media.public_addresses", "%q: want a unicast address without a zone", a)
 		}
 	}
 	for key, n := range map[string]int{
@@ -65,9 +65,9 @@ func (c Config) validate() []Problem {
 		wrong("media.shards", "%d: want 0 to 256", n)
 	}
 	if d := c.Store.Database; d != "" && !strings.HasPrefix(d, "postgres://") && !strings.HasPrefix(d, "postgresql://") {
-		wrong("store.database", "want postgres://… or nothing") // it may hold a password: not repeated
+		wrong("store.database", "want a postgres:// URL, or an empty string for SQLite") // it may hold a password: not repeated
 	} else if isUnprotected(d) {
-		wrong("store.database", "a host elsewhere and no sslmode: want sslmode=verify-full, or sslmode=disable if nobody else is on the way there")
+		wrong("store.database", "remote host without sslmode: add sslmode=verify-full, or sslmode=disable on a trusted network")
 	}
 	c.TURN.validate(wrong)
 	if n := c.Activity.KeepDays; n < 0 || n > 36500 {
@@ -79,19 +79,19 @@ func (c Config) validate() []Problem {
 	c.Backup.validate(wrong)
 	for _, w := range c.Webhooks.URLs {
 		if u, err := url.Parse(w); err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "https" && !(u.Scheme == "http" && isHere(u.Hostname())) {
-			wrong("webhooks.urls", "%q: want https://…; http only to localhost", w)
+			wrong("webhooks.urls", "%q: want https://HOST/PATH without credentials; http is allowed only for localhost", w)
 		}
 	}
 	switch i := c.Identity; {
 	case i.Domain == "" && i.RelayTokenFile != "":
-		wrong("identity.relay_token_file", "set without domain: say whose identity service may dial in")
+		wrong("identity.relay_token_file", "set without domain: set identity.domain to the name of the remote service")
 	case i.RelayTokenFile != "" && i.RootsFile == "":
-		wrong("identity.relay_token_file", "set without roots_file: say who certifies the service that dials in")
+		wrong("identity.relay_token_file", "set without roots_file: set identity.roots_file to the remote service's CA certificates")
 	case noDomain(i.Domain):
 		wrong("identity.domain", "%q: want a domain name in lower case", i.Domain)
 	}
 	if d := c.KMS.Domain; d == "" && c.KMS.RelayTokenFile != "" {
-		wrong("kms.relay_token_file", "set without domain: say whose key service may dial in")
+		wrong("kms.relay_token_file", "set without domain: set kms.domain to the domain of the remote KMS")
 	} else if noDomain(d) {
 		wrong("kms.domain", "%q: want a domain name in lower case", d)
 	}
@@ -99,7 +99,7 @@ func (c Config) validate() []Problem {
 		if domain, at, ok := strings.Cut(p, "="); !ok || domain == "" || !strings.HasPrefix(at, "wss://") {
 			wrong("kms.peers", "%q: want domain=wss://host", p)
 		} else if c.KMS.PeerRootsFile == "" {
-			wrong("kms.peers", "set without peer_roots_file: say who certifies them")
+			wrong("kms.peers", "set without peer_roots_file: set kms.peer_roots_file to the peers' CA certificates")
 		}
 	}
 	if (c.TLS.CertFile == "") != (c.TLS.KeyFile == "") {
@@ -107,7 +107,7 @@ func (c Config) validate() []Problem {
 		if c.TLS.CertFile == "" {
 			given, missing = "tls.key_file", "cert_file"
 		}
-		wrong(given, "set without %s: a certificate of one's own needs both", missing)
+		wrong(given, "set without %s: set both or neither", missing)
 	}
 	if levels := []string{"debug", "info", "warn", "error"}; !slices.Contains(levels, c.Log.Level) {
 		wrong("log.level", "%q: want debug, info, warn or error", c.Log.Level)
@@ -125,14 +125,14 @@ func (b Backup) validate(wrong func(key, format string, args ...any)) {
 		if len(b.Keys) == 0 {
 			given = "backup.to"
 		}
-		wrong(given, "want both keys and to, or neither: for whom backups are encrypted, and where they go")
+		wrong(given, "set both backup.keys (the encryption keys) and backup.to (the destinations), or neither")
 	}
 	if keys, err := age.ParseRecipients(strings.NewReader(strings.Join(b.Keys, "\n"))); len(b.Keys) > 0 {
 		if err == nil {
 			_, err = age.Encrypt(io.Discard, keys...) // not all kinds go together
 		}
 		if err != nil {
-			wrong("backup.keys", "want public keys as age-keygen prints them, age1…: %v", err)
+			wrong("backup.keys", "want public keys (age1…) as printed by age-keygen: %v", err)
 		}
 	}
 	for _, to := range b.To {
@@ -140,9 +140,9 @@ func (b Backup) validate(wrong func(key, format string, args ...any)) {
 		switch {
 		case filepath.IsAbs(to):
 		case err != nil || u.Scheme != "https" && !(u.Scheme == "http" && isHere(u.Hostname())) || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "":
-			wrong("backup.to", "want a folder with its whole path, or https://host/bucket/folder") // it may hold a password: not repeated
+			wrong("backup.to", "want an absolute directory path or https://host/bucket/prefix") // it may hold a password: not repeated
 		case b.CredentialsFile == "":
-			wrong("backup.to", "a bucket, and no credentials_file")
+			wrong("backup.to", "an S3 destination needs backup.credentials_file")
 		}
 	}
 	for key, n := range map[string]int{"backup.every_hours": b.EveryHours, "backup.full_hours": b.FullHours, "backup.keep_days": b.KeepDays} {
@@ -168,11 +168,11 @@ func (t TURN) validate(wrong func(key, format string, args ...any)) {
 	names := map[string]bool{t.Realm: true}
 	for i, r := range t.Realms {
 		report := func(key, format string, args ...any) {
-			wrong("turn.realms", "number %d: %s: %s", i+1, key, fmt.Sprintf(format, args...))
+			wrong("turn.realms", "entry %d: %s: %s", i+1, key, fmt.Sprintf(format, args...))
 		}
 		checkRealm("name", r, report)
 		if names[r.Name] {
-			report("name", "%q is there already", r.Name)
+			report("name", "duplicate realm %q", r.Name)
 		}
 		names[r.Name] = true
 		for key, n := range map[string]int{"allocations": r.Allocations, "user_allocations": r.UserAllocations, "user_bytes_per_second": r.UserBytes, "total_bytes_per_second": r.TotalBytes} {
@@ -219,16 +219,16 @@ func (t TURN) validate(wrong func(key, format string, args ...any)) {
 // checkRealm reports what is wrong with a realm, by the keys below it.
 func checkRealm(nameKey string, r Realm, wrong func(key, format string, args ...any)) {
 	if r.Name == "" || len(r.Name) > 127 || strings.ContainsAny(r.Name, "\"\\") {
-		wrong(nameKey, "%q: want 1 to 127 bytes without quotes", r.Name)
+		wrong(nameKey, "%q: want 1 to 127 bytes without quotes or backslashes", r.Name)
 	}
 	for i, u := range r.Users {
 		if name, password, ok := strings.Cut(u, ":"); !ok || name == "" || password == "" {
-			wrong("users", "number %d: want name:password", i+1)
+			wrong("users", "entry %d: want name:password", i+1)
 		}
 	}
 	for i, s := range r.Secrets {
 		if len(s) < 16 {
-			wrong("secrets", "number %d: want 16 characters or more", i+1)
+			wrong("secrets", "entry %d: want 16 characters or more", i+1)
 		}
 	}
 	for key, all := range map[string][]string{"allow_peers": r.AllowPeers, "deny_peers": r.DenyPeers} {
@@ -276,13 +276,13 @@ func checkListen(s string) error {
 		return errors.New("want host:port or :port")
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
-		return errors.New("a port is 0 to 65535")
+		return errors.New("want a port from 0 to 65535")
 	}
 	if host == "" || host == "localhost" {
 		return nil
 	}
 	if _, err := netip.ParseAddr(host); err != nil {
-		return errors.New("host must be an address of this machine, localhost, or empty for all")
+		return errors.New("host must be a local IP address, localhost, or empty for all addresses")
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func NewMetrics(version string) *Metrics {
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
-	m.GaugeFunc("sotto_build_info", "Constant 1, labelled with the version.",
+	m.GaugeFunc("sotto_build_info", "Always 1. The label is the version of the binary.",
 		func() float64 { return 1 }, Label{"version", version})
 	return m
 }
