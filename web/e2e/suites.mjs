@@ -16,6 +16,7 @@ export const suites = {
     'rooms.test.mjs',
     'sdk.test.mjs',
     'data.test.mjs',
+    'compat.test.mjs',
   ],
   // make acceptance
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'relay.test.mjs', 'handover.test.mjs'],

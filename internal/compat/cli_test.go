@@ -1,0 +1,158 @@
+package compat
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// helpPage is the parsed --help output of one command.
+type helpPage struct {
+	command     string // such as "sotto kms serve"
+	usage       string
+	description string
+	arguments   []helpRow
+	flags       []helpRow
+	inherited   []helpRow // flags of the parent command
+	subcommands []helpRow
+}
+
+type helpRow struct{ name, help string }
+
+var (
+	rowPattern  = regexp.MustCompile(`^ +(?:-\w, )?(\S.*?)(?:  +(.*))?$`)
+	flagPattern = regexp.MustCompile(`^--(\[no-\])?([\w-]+)\S*?(?:=(.*))?$`)
+	// defaultPattern matches a default value that kong prints in place of a placeholder.
+	defaultPattern = regexp.MustCompile(`^(".+"|-?\d.*)$`)
+)
+
+// readHelp returns the help of a command and of all commands below it.
+func readHelp(t *testing.T, binary, command string, inherited []helpRow) []helpPage {
+	t.Helper()
+	words := strings.Fields(command)[1:]
+	usage, rest, _ := strings.Cut(run(t, binary, append(words, "--help")...), "\n")
+	page := helpPage{command: command, usage: strings.TrimPrefix(usage, "Usage: "), inherited: inherited}
+	inRows := false
+	for line := range strings.SplitSeq(rest, "\n") {
+		inRows = inRows || line == "Arguments:" || line == "Flags:"
+		m := rowPattern.FindStringSubmatch(line)
+		switch {
+		case !inRows:
+			page.description += line + "\n"
+		case m == nil || m[1] == "--help":
+		case m[1][0] == '-':
+			page.flags = append(page.flags, helpRow{m[1], m[2]})
+		case m[1][0] == '<' || m[1][0] == '[':
+			page.arguments = append(page.arguments, helpRow{m[1], m[2]})
+		default:
+			page.subcommands = append(page.subcommands, helpRow{"sotto " + m[1], m[2]})
+		}
+	}
+	pages := []helpPage{page}
+	for _, sub := range page.subcommands {
+		pages = append(pages, readHelp(t, binary, sub.name, page.flags)...)
+	}
+	return pages
+}
+
+// entries returns what a script may rely on: the command, its arguments, its flags and their
+// defaults. Names of arguments and placeholders are only text, and are left out.
+func (p helpPage) entries() []string {
+	out := []string{p.command}
+	for i, a := range p.arguments {
+		out = append(out, fmt.Sprintf("%s <%d>", p.command, i+1))
+		if a.name[0] == '[' {
+			out = append(out, fmt.Sprintf("%s <%d> optional", p.command, i+1))
+		}
+		if strings.Contains(a.name, "...") {
+			out = append(out, fmt.Sprintf("%s <%d> repeated", p.command, i+1))
+		}
+	}
+	for _, f := range p.flags {
+		m := flagPattern.FindStringSubmatch(f.name)
+		negatable, name, value := m[1] != "", p.command+" --"+m[2], m[3]
+		switch {
+		case negatable:
+			out = append(out, name, p.command+" --no-"+m[2])
+		case value == "":
+			out = append(out, name)
+		case defaultPattern.MatchString(value):
+			out = append(out, name+"=", name+" default "+strings.Trim(value, `"`))
+		default:
+			out = append(out, name+"=")
+		}
+	}
+	return out
+}
+
+func TestCommandLine(t *testing.T) {
+	binary := currentBinary(t)
+	t.Parallel()
+	pages := readHelp(t, binary, "sotto", nil)
+	var current []string
+	for _, p := range pages {
+		current = append(current, p.entries()...)
+	}
+	// Hidden flags and aliases are not in the help, so they are added to the list by hand. The
+	// parser rejects an unknown flag or command before it acts on --help.
+	checkList(t, "cli.txt", current, func(entry string) bool {
+		if name, value, ok := strings.Cut(entry, " default "); ok {
+			return helpStatesDefault(pages, name, value)
+		}
+		if strings.HasSuffix(entry, "=") {
+			entry += "1"
+		}
+		out, err := command("", binary, append(strings.Fields(entry)[1:], "--help")...)
+		// Without a flag, the last word may have been taken as an argument of the parent command.
+		parent := entry[:max(strings.LastIndexByte(entry, ' '), 0)]
+		usage := regexp.MustCompile(`^Usage: ` + regexp.QuoteMeta(parent) + ` [a-z]`)
+		return err == nil && !strings.Contains(entry, "<") && (strings.Contains(entry, " --") || usage.MatchString(out))
+	})
+	checkReference(t, "cli.md", formatCLIReference(pages))
+}
+
+// helpStatesDefault reports whether a flag's help text, rather than its placeholder, has the default.
+func helpStatesDefault(pages []helpPage, commandAndFlag, value string) bool {
+	name, flag, _ := strings.Cut(commandAndFlag, " --")
+	stated := regexp.MustCompile(`[Dd]efault:? "?` + regexp.QuoteMeta(value) + `\b`)
+	return slices.ContainsFunc(pages, func(p helpPage) bool {
+		return p.command == name && slices.ContainsFunc(p.flags, func(f helpRow) bool {
+			return strings.HasPrefix(f.name, "--"+flag+"=") && stated.MatchString(f.help)
+		})
+	})
+}
+
+func formatCLIReference(pages []helpPage) string {
+	var b strings.Builder
+	b.WriteString(`# Command-line reference
+
+Flags may be written with one dash or two. A command also accepts the flags of its parent commands.
+The exit status is 0 on success, 1 on failure and 2 for a usage error.
+`)
+	table := func(title string, rows []helpRow, format func(name string) string) {
+		if len(rows) > 0 {
+			fmt.Fprintf(&b, "\n| %s | Description |\n|---|---|\n", title)
+		}
+		for _, r := range rows {
+			fmt.Fprintf(&b, "| %s | %s |\n", format(r.name), escapeMarkdown(r.help))
+		}
+	}
+	code := func(name string) string { return escapeMarkdown("`" + name + "`") }
+	link := func(name string) string {
+		return fmt.Sprintf("[%s](#%s)", code(name), strings.ReplaceAll(name, " ", "-"))
+	}
+	for _, p := range pages {
+		if depth := strings.Count(p.command, " "); depth > 0 {
+			fmt.Fprintf(&b, "\n%s %s\n\n```\n%s\n```\n\n%s\n",
+				strings.Repeat("#", depth+1), p.command, p.usage, escapeMarkdown(strings.TrimSpace(p.description)))
+		}
+		table("Argument", p.arguments, code)
+		table("Flag", slices.DeleteFunc(slices.Clone(p.flags), func(f helpRow) bool { return slices.Contains(p.inherited, f) }), code)
+		if p.command == "sotto" {
+			table("Command", p.subcommands, link)
+		}
+	}
+	return b.String()
+}

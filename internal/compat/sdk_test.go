@@ -1,0 +1,66 @@
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	reexport      = regexp.MustCompile(`(?m)^export (type )?\{ (.*) \} from '(.*)';$`)
+	docComment    = regexp.MustCompile(`(?s)/\*\*.*?\*/`)
+	member        = regexp.MustCompile(`(?m)^    (?:(?:static|readonly|get|set) )*(\w+)\??[:(<]`)
+	stringMembers = regexp.MustCompile(`['"]([^'"]*)['"]`)
+)
+
+// TestSDKNames checks the exports of the TypeScript SDK, their public members and the values of
+// their string unions. It reads the declaration files that the compiler emits.
+func TestSDKNames(t *testing.T) {
+	sources(t)
+	tsc := filepath.Join(*tree, "web", "node_modules", ".bin", "tsc")
+	if _, err := os.Stat(tsc); err != nil {
+		t.Skip("needs the TypeScript compiler: run `make deps`")
+	}
+	t.Parallel()
+	out := tempDir(t)
+	run(t, tsc, "-p", filepath.Join(*tree, "web", "sdk", "tsconfig.types.json"), "--outDir", out)
+	var current []string
+	for line := range strings.SplitSeq(readFile(t, out, "sdk", "src", "index.d.ts"), "\n") {
+		m := reexport.FindStringSubmatch(line)
+		if m == nil {
+			if strings.HasPrefix(line, "export") {
+				t.Errorf("web/sdk/src/index.ts may only re-export by name: %s", line)
+			}
+			continue
+		}
+		readFile(t, *tree, "web", "sdk", "src", m[3]+".ts") // for the test cache
+		module := docComment.ReplaceAllString(readFile(t, out, "sdk", "src", m[3]+".d.ts"), "")
+		for name := range strings.SplitSeq(m[2], ", ") {
+			local, exported, renamed := strings.Cut(name, " as ")
+			if !renamed {
+				exported = local
+			}
+			current = append(current, exported)
+			if m[1] == "" {
+				current = append(current, exported+" at run time")
+			}
+			// A declaration continues over the lines that are empty, are indented or close a brace.
+			declaration := regexp.MustCompile(`(?m)^export (?:declare )?\w+ ` + local + `\b.*\n(?:[ }].*\n|\n)*`).FindString(module)
+			if declaration == "" {
+				t.Errorf("%s does not declare %s", m[3], local)
+			}
+			for _, field := range member.FindAllStringSubmatch(declaration, -1) {
+				current = append(current, exported+"."+field[1])
+			}
+			if !strings.Contains(declaration, "{") {
+				for _, value := range stringMembers.FindAllStringSubmatch(declaration, -1) {
+					current = append(current, exported+" = '"+value[1]+"'")
+				}
+			}
+		}
+	}
+	readFile(t, *tree, "web", "sdk", "src", "index.ts") // for the test cache
+	checkList(t, "sdk.txt", current, nil)
+}
