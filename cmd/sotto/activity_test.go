@@ -48,13 +48,17 @@ func TestActivity(t *testing.T) {
 	await(t, host, "left")
 	say(host, `{"id":3,"type":"leave"}`)
 	await(t, host, "leave.ok")
+	drain(t, host)
+	drain(t, guest)
 
 	// Those who may not.
 	if status, _, _ := r.do(t, "POST", r.URL+"/api/v1/meetings", "{}", "Authorization", "Bearer guessed"); status != http.StatusUnauthorized {
 		t.Errorf("a guessed token opens a meeting: %d", status)
 	}
 	for range 5 {
-		if _, frame := r.socket(t, `{"id":1,"type":"join","version":1,"token":"guessed","name":"Eve"}`); !strings.Contains(frame, "unauthorized") {
+		conn, frame := r.socket(t, `{"id":1,"type":"join","version":1,"token":"guessed","name":"Eve"}`)
+		drain(t, conn)
+		if !strings.Contains(frame, "unauthorized") {
 			t.Errorf("a guessed token joins: %s", frame)
 		}
 	}

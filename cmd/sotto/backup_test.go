@@ -165,12 +165,12 @@ func TestBackupOfAnotherUser(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(was, "static-seed"), []byte("seed"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	phrase, file := write(t, "phrase", "correct horse battery\n"), filepath.Join(t.TempDir(), "kms.age")
-	if out, err := separately("kms", "backup", "-data", was, "-output", file, "-passphrase-file", phrase); err != nil {
+	private, file := write(t, "key", identityKey(t).String()+"\n"), filepath.Join(t.TempDir(), "kms.age")
+	if out, err := separately("kms", "backup", "-data", was, "-output", file, "-key-file", private); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	database := filepath.Join(databases, "kms.db")
-	if out, err := separately("kms", "restore", "-data", data, "-database", database, "-from", file, "-passphrase-file", phrase); err != nil {
+	if out, err := separately("kms", "restore", "-data", data, "-database", database, "-from", file, "-key-file", private); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, name := range []string{database, filepath.Join(data, "static-seed"), filepath.Join(data, "lock")} {
@@ -183,7 +183,7 @@ func TestBackupOfAnotherUser(t *testing.T) {
 	if err := errors.Join(os.WriteFile(secret, []byte("root's"), 0o600), os.Link(secret, filepath.Join(data, "issuers.pem"))); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := separately("kms", "backup", "-data", data, "-database", database, "-output", file+"2", "-passphrase-file", phrase); err == nil || !strings.Contains(out, "denied") {
+	if out, err := separately("kms", "backup", "-data", data, "-database", database, "-output", file+"2", "-key-file", private); err == nil || !strings.Contains(out, "denied") {
 		t.Errorf("a file of root's: %v: %s", err, out)
 	}
 }

@@ -266,13 +266,13 @@ func TestIdentityRestore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	phrase, file := write(t, "phrase", "correct horse battery\n"), filepath.Join(t.TempDir(), "identity.age")
-	if out, err := separately("identity", "backup", "-data", datadir.Identity(l.dir), "-output", file, "-passphrase-file", phrase); err != nil {
+	private, file := write(t, "key", identityKey(t).String()+"\n"), filepath.Join(t.TempDir(), "identity.age")
+	if out, err := separately("identity", "backup", "-data", datadir.Identity(l.dir), "-output", file, "-key-file", private); err != nil {
 		t.Fatalf("backup: %v: %s", err, out)
 	}
 	elsewhere := shortDir(t)
 	for _, args := range [][]string{{"-verify"}, nil} {
-		if code, out, errs := shell(t, append([]string{"identity", "restore", "-data", datadir.Identity(elsewhere), "-from", file, "-passphrase-file", phrase}, args...)...); code != 0 {
+		if code, out, errs := shell(t, append([]string{"identity", "restore", "-data", datadir.Identity(elsewhere), "-from", file, "-key-file", private}, args...)...); code != 0 {
 			t.Fatalf("restore %v: %s%s", args, out, errs)
 		}
 	}

@@ -212,15 +212,15 @@ func TestKMSRestore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	phrase, file := write(t, "phrase", "correct horse battery\n"), filepath.Join(t.TempDir(), "kms.age")
-	if code, out, errs := shell(t, "kms", "backup", "-data", l.cmd.Data, "-output", file, "-passphrase-file", phrase); code != 0 {
+	private, file := write(t, "key", identityKey(t).String()+"\n"), filepath.Join(t.TempDir(), "kms.age")
+	if code, out, errs := shell(t, "kms", "backup", "-data", l.cmd.Data, "-output", file, "-key-file", private); code != 0 {
 		t.Fatalf("backup: %s%s", out, errs)
 	}
 	l.end()
 
 	l.cmd.Data = filepath.Join(t.TempDir(), "elsewhere")
 	for _, args := range [][]string{{"-verify"}, nil} {
-		if code, out, errs := shell(t, append([]string{"kms", "restore", "-data", l.cmd.Data, "-from", file, "-passphrase-file", phrase}, args...)...); code != 0 {
+		if code, out, errs := shell(t, append([]string{"kms", "restore", "-data", l.cmd.Data, "-from", file, "-key-file", private}, args...)...); code != 0 {
 			t.Fatalf("restore %v: %s%s", args, out, errs)
 		}
 	}

@@ -169,9 +169,9 @@ func (r *running) do(t *testing.T, method, url, body string, header ...string) (
 	return resp.StatusCode, resp.Header, string(text)
 }
 
-// ctl runs `sotto ctl` against the appliance.
 func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
+// ctl runs `sotto ctl` against the appliance.
 func (r *running) ctl(t *testing.T, args ...string) (int, string, string) {
 	t.Helper()
 	return shell(t, append([]string{"ctl", "-config", r.file, "-data", r.dir}, args...)...)
@@ -212,6 +212,18 @@ func (r *running) join(t *testing.T, room, hostToken string) (*websocket.Conn, s
 		t.Fatalf("join: %s %v", frame, err)
 	}
 	return conn, joined.Participant
+}
+
+// drain discards a socket's messages in the background. A client that does not read never answers
+// the close handshake, and the server waits 5 s for it at shutdown.
+func drain(t *testing.T, conn *websocket.Conn) {
+	go func() {
+		for {
+			if _, _, err := conn.Read(t.Context()); err != nil {
+				return
+			}
+		}
+	}()
 }
 
 // await reads events until one of the type comes.
@@ -368,6 +380,7 @@ func TestOperatorRecords(t *testing.T) {
 		}
 	}
 
+	drain(t, ann)
 	_, out, _ = r.ctl(t, "recording", "start", opened.Room, "-json")
 	if err := errors.Join(json.Unmarshal([]byte(out), &recording), r.stop()); err != nil {
 		t.Fatal(err)

@@ -164,7 +164,7 @@ func TestRelay(t *testing.T) {
 	}
 	a := listed.Allocations[0]
 	if a.User != "alice" || a.Client != conn.LocalAddr().String() || a.Relayed != relay.LocalAddr().String() || a.Server != at[1] ||
-		len(a.Permissions) != 1 || a.Relays[0].UpBytes == 0 || a.Relays[0].DownBytes == 0 || time.Until(a.Expires) < 5*time.Minute {
+		len(a.Permissions) != 1 || a.Relays[0].UpBytes == 0 || a.Relays[0].DownBytes == 0 || a.Expires.Sub(a.Created) < 5*time.Minute {
 		t.Errorf("%+v", a)
 	}
 	for _, args := range [][]string{{"list"}, {"get", a.ID}} {
