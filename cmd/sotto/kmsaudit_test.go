@@ -86,7 +86,7 @@ func TestAuditVerify(t *testing.T) {
 	if err := s.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.Exec(intrude, "a.example", 2); return err }); err != nil {
 		t.Fatal(err)
 	}
-	if text := verify(1); !strings.Contains(text, "NOT intact") || !strings.Contains(text, "row 2: changed") {
+	if text := verify(1); !strings.Contains(text, "NOT intact") || !strings.Contains(text, "row 2: modified") {
 		t.Errorf("it says %q", text)
 	}
 }
