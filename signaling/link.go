@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -60,7 +60,7 @@ const (
 // Connect takes a new connection of a client with that address.
 func (s *Service) Connect(remote string) (*Link, error) {
 	l := &Link{
-		svc: s, remote: remote, from: network.Of(remote), strikes: rate.NewLimiter(strikePerSecond, strikeBurst),
+		svc: s, remote: remote, from: ratelimit.SourceOf(remote), strikes: rate.NewLimiter(strikePerSecond, strikeBurst),
 		most: s.cfg.QueuedEvents, mostSize: queuedBytes / 2,
 	}
 	s.mu.Lock()
@@ -68,12 +68,12 @@ func (s *Service) Connect(remote string) (*Link, error) {
 	switch {
 	case s.stopping:
 		return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
-	case len(s.links) >= s.cfg.Links || s.waiting >= s.cfg.WaitingLinks || s.waitingFrom.Greedy(l.from, s.cfg.WaitingLinks-s.waiting):
+	case len(s.links) >= s.cfg.Links || s.waiting >= s.cfg.WaitingLinks || s.waitingFrom.OverShare(l.from, s.cfg.WaitingLinks-s.waiting):
 		return nil, &wire.Error{Code: wire.TooMany, Message: "the server has too many connections", Hint: "try again later", RetryAfterMs: 5000}
 	}
 	s.links[l] = struct{}{}
 	s.waiting++
-	s.waitingFrom.Take(l.from)
+	s.waitingFrom.Acquire(l.from)
 	l.deadline = time.AfterFunc(s.cfg.JoinTimeout, l.late)
 	return l, nil
 }

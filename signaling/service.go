@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -27,7 +27,7 @@ type Service struct {
 	sessions     map[string]*Session
 	links        map[*Link]struct{}
 	waiting      int // of links, those not joined
-	waitingFrom  network.Shares
+	waitingFrom  ratelimit.Shares
 	stopping     bool
 	retryAfterMs int
 	idle         chan struct{} // closed when stopping and the last link is gone
@@ -152,7 +152,7 @@ func (s *Service) know(l *Link) {
 	if !l.known {
 		l.known = true
 		s.waiting--
-		s.waitingFrom.Give(l.from)
+		s.waitingFrom.Release(l.from)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/turn/auth"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
@@ -30,8 +30,8 @@ type realm struct {
 	index       int
 	nonces      *auth.Nonces
 	bytes       *policy.Bucket
-	allocations int            // under the table's lock
-	from        network.Shares // of them; the same
+	allocations int              // under the table's lock
+	from        ratelimit.Shares // of them; the same
 }
 
 func newRealm(r Realm, index int) *realm {

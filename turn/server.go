@@ -17,7 +17,7 @@ import (
 	pion "github.com/pion/turn/v5"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
@@ -44,7 +44,7 @@ type Server struct {
 	pending map[key]*request
 	open    map[told]*relayed
 	conns   map[*stream]struct{}
-	from    network.Shares // of conns
+	from    ratelimit.Shares // of conns
 	// The 5-tuples that are made up for clients, and how many have been.
 	madeUp map[key]madeUp
 	drawn  uint64
@@ -178,7 +178,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 	}
 	a := &allocation{
 		id: id.New("a_"), inner: k, user: rel.user, rel: rel, relayed: rel.told, local: rel.local, created: time.Now(), mobile: r.mobile, home: s,
-		origin:    network.OfAddr(r.client.Addr()),
+		origin:    ratelimit.SourceOfAddr(r.client.Addr()),
 		permitted: make(map[netip.Addr]time.Time), channels: make(map[uint16]*channel),
 	}
 	from := r.source // without the request that it is of
@@ -231,15 +231,15 @@ func (s *Server) find(a net.Addr) *relayed {
 
 // admit takes a connection in, if there is room.
 func (s *Server) admit(st *stream) bool {
-	from := network.OfAddr(st.source.client.Addr())
+	from := ratelimit.SourceOfAddr(st.source.client.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if left := s.cfg.Limits.Connections - len(s.conns); left <= 0 || s.from.Greedy(from, left) || s.over() {
+	if left := s.cfg.Limits.Connections - len(s.conns); left <= 0 || s.from.OverShare(from, left) || s.over() {
 		s.counters.connections.Add(1)
 		return false
 	}
 	s.conns[st] = struct{}{}
-	s.from.Take(from)
+	s.from.Acquire(from)
 	return true
 }
 
@@ -247,7 +247,7 @@ func (s *Server) dismiss(st *stream) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.conns, st)
-	s.from.Give(network.OfAddr(st.source.client.Addr()))
+	s.from.Release(ratelimit.SourceOfAddr(st.source.client.Addr()))
 }
 
 func (s *Server) over() bool {

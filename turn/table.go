@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
@@ -154,7 +154,7 @@ func (t *table) issue(a *allocation) string {
 func (t *table) room(r *realm, name string, from netip.Addr, most int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.roomy(r, t.users[r.id(name)], most) && !r.from.Greedy(network.OfAddr(from), most-t.opening)
+	return t.roomy(r, t.users[r.id(name)], most) && !r.from.OverShare(ratelimit.SourceOfAddr(from), most-t.opening)
 }
 
 // full says whether there is no room for anybody.
@@ -209,7 +209,7 @@ func (t *table) put(a *allocation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a.tellGuard(true)
-	a.user.realm.from.Take(a.origin)
+	a.user.realm.from.Acquire(a.origin)
 	k := a.at().key
 	if a.inner != k {
 		t.made[a.inner] = a
@@ -226,7 +226,7 @@ func (t *table) put(a *allocation) {
 func (t *table) remove(a *allocation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	a.user.realm.from.Give(a.origin)
+	a.user.realm.from.Release(a.origin)
 	delete(t.made, a.inner)
 	other := a.other.Swap(nil)
 	if other != nil {

@@ -37,7 +37,7 @@ import (
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/dpop"
-	"github.com/sotto-edge/sotto/internal/ration"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -82,7 +82,7 @@ type Service struct {
 	methods   map[string]method
 	passwords hashers
 	tries     *tries
-	refusals  *ration.Refusals
+	refusals  *ratelimit.AuditLimiter
 	news      run.Bell // rings when devices were signed out, or what is published has changed
 	handler   http.Handler
 	group     *run.Group
@@ -106,7 +106,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, codes: newCodes(cfg.Seed.Derive("identity codes")),
-		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), tries: newTries(cfg.Now), refusals: ration.New(cfg.Now),
+		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), tries: newTries(cfg.Now), refusals: ratelimit.NewAuditLimiter(cfg.Now),
 	}
 	s.strangers = s.proofs.Apart()
 	s.passwords = newHashers(cfg.Password)

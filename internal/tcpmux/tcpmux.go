@@ -20,7 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 )
 
 // Kind is what the first bytes of a connection say.
@@ -101,7 +101,7 @@ type Mux struct {
 
 	mu      sync.Mutex
 	looking map[net.Conn]netip.Prefix // of whose share they are
-	from    network.Shares
+	from    ratelimit.Shares
 	closed  bool
 	running sync.WaitGroup
 }
@@ -186,14 +186,14 @@ func (p *Mux) run() {
 }
 
 func (p *Mux) take(c net.Conn) bool {
-	from := network.Of(c.RemoteAddr().String())
+	from := ratelimit.SourceOf(c.RemoteAddr().String())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if left := p.cfg.Most - len(p.looking); p.closed || left <= 0 || p.from.Greedy(from, left) {
+	if left := p.cfg.Most - len(p.looking); p.closed || left <= 0 || p.from.OverShare(from, left) {
 		return false
 	}
 	p.looking[c] = from
-	p.from.Take(from)
+	p.from.Acquire(from)
 	return true
 }
 
@@ -202,7 +202,7 @@ func (p *Mux) look(c net.Conn) {
 	defer p.running.Done()
 	to, out := p.sort(c)
 	p.mu.Lock()
-	p.from.Give(p.looking[c])
+	p.from.Release(p.looking[c])
 	delete(p.looking, c)
 	p.mu.Unlock()
 	if to == nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/ration"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
@@ -29,7 +29,7 @@ type AuditLog struct {
 	queue  chan audit.Entry
 
 	// Separate limits, so that anonymous clients cannot hide attempts made with a valid token.
-	anonymous, authenticated *ration.Refusals
+	anonymous, authenticated *ratelimit.AuditLimiter
 }
 
 // NewAuditLog returns the audit log of an organisation. sealed reports whether the KMS is sealed, in
@@ -37,7 +37,7 @@ type AuditLog struct {
 func NewAuditLog(keys *keyring.Keyring, org string, sealed func() bool, log *slog.Logger) *AuditLog {
 	return &AuditLog{
 		keys: keys, org: org, log: log, sealed: sealed, queue: make(chan audit.Entry, maxQueued),
-		anonymous: ration.New(time.Now), authenticated: ration.New(time.Now),
+		anonymous: ratelimit.NewAuditLimiter(time.Now), authenticated: ratelimit.NewAuditLimiter(time.Now),
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -54,7 +54,7 @@ type Relay struct {
 	mu      sync.Mutex
 	ended   bool
 	clients int
-	from    network.Shares // of the clients
+	from    ratelimit.Shares // of the clients
 	beside  map[string]Dial
 	lines   map[string][]*link.Mux // the latest last
 }
@@ -116,11 +116,11 @@ func (r *Relay) enter() bool {
 func (r *Relay) seat(from netip.Prefix) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if left := r.cfg.Clients - r.clients; left <= 0 || r.from.Greedy(from, left) {
+	if left := r.cfg.Clients - r.clients; left <= 0 || r.from.OverShare(from, left) {
 		return false
 	}
 	r.clients++
-	r.from.Take(from)
+	r.from.Acquire(from)
 	return true
 }
 
@@ -128,7 +128,7 @@ func (r *Relay) leave(from netip.Prefix) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.clients--
-	r.from.Give(from)
+	r.from.Release(from)
 }
 
 // client carries one client's frames.
@@ -138,7 +138,7 @@ func (r *Relay) client(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	defer r.busy.Done()
-	from := network.Of(req.RemoteAddr)
+	from := ratelimit.SourceOf(req.RemoteAddr)
 	if !r.seat(from) {
 		http.Error(w, "too many clients", http.StatusServiceUnavailable)
 		return

@@ -24,7 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/sendqueue"
 	"github.com/sotto-edge/sotto/internal/udp"
 )
@@ -70,7 +70,7 @@ type Server struct {
 
 	mu        sync.Mutex
 	conns     map[udp.Path]*conn
-	from      network.Shares // of conns
+	from      ratelimit.Shares // of conns
 	listeners map[net.Listener]struct{}
 	closed    bool
 	running   sync.WaitGroup
@@ -127,16 +127,16 @@ func (s *Server) Serve(l net.Listener) error {
 func (s *Server) take(c net.Conn) *conn {
 	remote, local := addrPort(c.RemoteAddr()), addrPort(c.LocalAddr())
 	x := &conn{Conn: c, path: udp.Path{Remote: remote, Local: local.Addr(), Way: udp.Stream}, began: time.Now()}
-	from := network.OfAddr(remote.Addr())
+	from := ratelimit.SourceOfAddr(remote.Addr())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := s.cfg.Connections - len(s.conns)
-	if s.closed || !remote.IsValid() || left <= 0 || s.from.Greedy(from, left) || s.conns[x.path] != nil {
+	if s.closed || !remote.IsValid() || left <= 0 || s.from.OverShare(from, left) || s.conns[x.path] != nil {
 		return nil
 	}
 	x.out = sendqueue.New(c, sendqueue.Config{})
 	s.conns[x.path] = x
-	s.from.Take(from)
+	s.from.Acquire(from)
 	s.running.Add(1)
 	s.accepted.Add(1)
 	return x
@@ -176,7 +176,7 @@ func (s *Server) read(c *conn) {
 func (s *Server) drop(c *conn) {
 	s.mu.Lock()
 	delete(s.conns, c.path)
-	s.from.Give(network.OfAddr(c.path.Remote.Addr()))
+	s.from.Release(ratelimit.SourceOfAddr(c.path.Remote.Addr()))
 	s.mu.Unlock()
 	_ = c.out.Close() // and the connection
 }

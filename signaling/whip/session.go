@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/sdp"
@@ -59,7 +59,7 @@ func newTag() string { return `"` + id.New("") + `"` }
 
 // offer takes an offer and makes a session of it.
 func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, open opener) {
-	from := network.Of(r.RemoteAddr)
+	from := ratelimit.SourceOf(r.RemoteAddr)
 	if p := h.knock(from); p != nil {
 		refuse(w, p)
 		return

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/pion/webrtc/v4"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -301,7 +301,7 @@ func TestLimitsOfAnAddress(t *testing.T) {
 	var g guests
 	g.init(Config{PerAddress: 2, OffersPerSecond: 1, OfferBurst: 3})
 	at := time.Unix(0, 0)
-	one, same, other := network.Of("[2001:db8:1::1]:5"), network.Of("[2001:db8:1::2]:6"), network.Of("198.51.100.1:7")
+	one, same, other := ratelimit.SourceOf("[2001:db8:1::1]:5"), ratelimit.SourceOf("[2001:db8:1::2]:6"), ratelimit.SourceOf("198.51.100.1:7")
 	for i, want := range []bool{true, true, true, false} {
 		if wait, ok := g.offer(one, at); ok != want || !ok && wait <= 0 {
 			t.Errorf("offer %d: %v, wait %v", i, ok, wait)

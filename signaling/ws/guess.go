@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -82,7 +82,7 @@ func (h *Handler) findRoom(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	from := network.Of(r.RemoteAddr)
+	from := ratelimit.SourceOf(r.RemoteAddr)
 	if wait, ok := h.guesses.allowed(from, time.Now()); !ok {
 		refuse(w, http.StatusTooManyRequests, &wire.Error{
 			Code: wire.RateLimited, Message: "too many invalid meeting codes", Hint: "try again later, or use the meeting link", RetryAfterMs: int(wait / time.Millisecond),

@@ -12,8 +12,8 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/network"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/turn"
@@ -90,7 +90,7 @@ func (d activityLog) recordRefusal(event, why, remote string) {
 
 // sourceOf returns the address or network of a client, without the ephemeral port.
 func sourceOf(remote string) string {
-	if p := network.Of(remote); p.IsSingleIP() {
+	if p := ratelimit.SourceOf(remote); p.IsSingleIP() {
 		return p.Addr().String()
 	} else if p.IsValid() {
 		return p.String()

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 )
 
 // Limiter limits the open connections of each source, which is an IPv4 address or an IPv6 /64. An
@@ -30,7 +30,7 @@ type Limiter struct {
 
 	mu     sync.Mutex
 	open   int
-	shares network.Shares
+	shares ratelimit.Shares
 }
 
 // NewLimiter returns a Limiter for all listeners of a process. If perSource is 0 it refuses nothing.
@@ -57,10 +57,10 @@ func (l *Limiter) Refused() uint64 { return l.refused.Load() }
 func (l *Limiter) acquire(source netip.Prefix) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.shares.Greedy(source, min(l.perSource, l.capacity-l.open)) {
+	if l.shares.OverShare(source, min(l.perSource, l.capacity-l.open)) {
 		return false
 	}
-	l.shares.Take(source)
+	l.shares.Acquire(source)
 	l.open++
 	return true
 }
@@ -68,7 +68,7 @@ func (l *Limiter) acquire(source netip.Prefix) bool {
 func (l *Limiter) release(source netip.Prefix) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.shares.Give(source)
+	l.shares.Release(source)
 	l.open--
 }
 
@@ -85,7 +85,7 @@ func (ln *listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		source := network.Of(c.RemoteAddr().String())
+		source := ratelimit.SourceOf(c.RemoteAddr().String())
 		if !source.IsValid() {
 			return c, nil
 		}

@@ -41,7 +41,7 @@ import (
 
 	"github.com/pion/dtls/v3"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -104,7 +104,7 @@ type Pool struct {
 	mu           sync.Mutex
 	closed       bool
 	handshakes   int
-	from         network.Shares                       // of handshakes
+	from         ratelimit.Shares                     // of handshakes
 	associations map[transport.SessionID]*association // with a handshake under way
 	ending       int                                  // associations that are in no table any more, but run
 	parked       map[transport.SessionID]*parked
@@ -186,7 +186,7 @@ func (p *Pool) Fingerprint() transport.Fingerprint { return p.fingerprint }
 
 // Start implements transport.Handshaker.
 func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from netip.Addr) bool {
-	who := network.OfAddr(from)
+	who := ratelimit.SourceOfAddr(from)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed || p.associations[id] != nil || p.parked[id] != nil || !p.room(who) {
@@ -196,7 +196,7 @@ func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from neti
 	a := newAssociation(p, id, fp, who)
 	p.associations[id] = a
 	p.handshakes++
-	p.from.Take(who)
+	p.from.Acquire(who)
 	p.running.Add(1)
 	go a.run()
 	return true
@@ -207,7 +207,7 @@ func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from neti
 // anybody the oldest of all ends: if it drags on. The caller holds the lock.
 func (p *Pool) room(who netip.Prefix) bool {
 	left := p.cfg.Limit - p.handshakes
-	if left > 0 && !p.from.Greedy(who, left) {
+	if left > 0 && !p.from.OverShare(who, left) {
 		return true
 	}
 	var oldest *association
@@ -311,7 +311,7 @@ func (p *Pool) replaced(a *association) bool {
 // It answers false if End has been there before. The caller holds the lock.
 func (p *Pool) over(a *association) bool {
 	p.handshakes--
-	p.from.Give(a.from)
+	p.from.Release(a.from)
 	if p.associations[a.id] == a {
 		delete(p.associations, a.id)
 		return true

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/sotto-edge/sotto/internal/network"
+	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -27,7 +27,7 @@ type Entry struct {
 // Queue is the waiting clients in order of arrival. The zero value is empty.
 type Queue struct {
 	entries []Entry
-	shares  network.Shares
+	shares  ratelimit.Shares
 }
 
 // Len returns the number of waiting clients.
@@ -37,11 +37,11 @@ func (q *Queue) Len() int { return len(q.entries) }
 // source already has its fair share of it.
 func (q *Queue) Add(e Entry, capacity int) bool {
 	free := capacity - len(q.entries)
-	if free <= 0 || q.shares.Greedy(e.Source, free) {
+	if free <= 0 || q.shares.OverShare(e.Source, free) {
 		return false
 	}
 	q.entries = append(q.entries, e)
-	q.shares.Take(e.Source)
+	q.shares.Acquire(e.Source)
 	return true
 }
 
@@ -53,7 +53,7 @@ func (q *Queue) Remove(knock string) (Entry, bool) {
 	}
 	e := q.entries[i]
 	q.entries = slices.Delete(q.entries, i, i+1)
-	q.shares.Give(e.Source)
+	q.shares.Release(e.Source)
 	return e, true
 }
 
