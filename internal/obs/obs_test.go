@@ -122,7 +122,7 @@ func TestExpose(t *testing.T) {
 	}
 	m := NewMetrics("v1")
 	figures, failing := stats{Conferences: 2, Joins: 3, Main: socket{1 << 40, 5}, Others: []socket{{1, 2}, {3, 4}}}, error(nil)
-	Expose(m, "sotto_sfu", "media node", func() (stats, error) { return figures, failing })
+	Expose(m, "sotto_sfu", func() (stats, error) { return figures, failing })
 	got := scrape(t, m)
 	for _, want := range []string{
 		"# TYPE sotto_sfu_conferences gauge", "\nsotto_sfu_conferences 2\n",

@@ -23,7 +23,7 @@ import (
 // fields. A slice of structs, which must be short, also adds a label with the element's index.
 //
 // A field without a metric tag is exposed under its Go name, which the compatibility tests reject.
-func Expose[T any](m *Metrics, prefix, _ string, read func() (T, error)) {
+func Expose[T any](m *Metrics, prefix string, read func() (T, error)) {
 	c := &exposed{read: func() (reflect.Value, error) {
 		v, err := read()
 		return reflect.ValueOf(v), err

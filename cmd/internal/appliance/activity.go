@@ -37,7 +37,7 @@ func newActivityLog(cfg config.Activity, db *store.Store, version string, log *s
 	if f, ok := log.Handler().(*activity.Failures); ok {
 		f.KeepIn(d.Log)
 	}
-	obs.Expose(metrics, "sotto_activity", "Activity log", func() (activity.Stats, error) { return d.Stats(), nil })
+	obs.Expose(metrics, "sotto_activity", func() (activity.Stats, error) { return d.Stats(), nil })
 	d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: version})
 	return d
 }

@@ -123,7 +123,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if a.port, err = listenHTTPS(a.cfg, a.cert, limiter); err != nil {
 		return err
 	}
-	obs.Expose(metrics, "sotto_port", "Connections to the HTTPS port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
+	obs.Expose(metrics, "sotto_port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
 	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.log, metrics); err != nil {
 		return err
 	}

@@ -145,7 +145,7 @@ func (e engine) expose(metrics *obs.Metrics) {
 	metrics.GaugeFunc("sotto_turn_engine", "Constant 1, labelled with the engine that relays TURN channels.", func() float64 { return 1 },
 		obs.Label{Name: "engine", Value: e.offloader.Engine()})
 	if e.Batch != nil {
-		obs.Expose(metrics, "sotto_turn_batch", "TURN channel relay in user space", func() (relay.BatchStats, error) { return e.Batch.Stats(), nil })
+		obs.Expose(metrics, "sotto_turn_batch", func() (relay.BatchStats, error) { return e.Batch.Stats(), nil })
 	}
 	if e.filter != nil {
 		metrics.GaugeFunc("sotto_turn_guard_interfaces", "Interfaces that the eBPF packet filter is attached to.", func() float64 { return float64(e.filter.Interfaces()) })
@@ -162,7 +162,7 @@ func (e engine) expose(metrics *obs.Metrics) {
 	if e.Kernel == nil {
 		return
 	}
-	obs.Expose(metrics, "sotto_turn_kernel", "TURN relay in the kernel", func() (relay.Stats, error) { return e.Kernel.Stats(), nil })
+	obs.Expose(metrics, "sotto_turn_kernel", func() (relay.Stats, error) { return e.Kernel.Stats(), nil })
 	for _, name := range relay.Verdicts() {
 		metrics.CounterFunc("sotto_turn_kernel_packets_total", "Packets seen by the eBPF relay program, by verdict.", func() float64 {
 			v, err := e.Kernel.Verdicts()

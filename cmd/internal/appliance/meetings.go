@@ -194,9 +194,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		m.watching = run.NewGroup(context.WithoutCancel(ctx))
 		m.watching.Go("turn refusals", m.activity.recordTURNRefusals(m.relay.server.Stats))
 	}
-	obs.Expose(metrics, "sotto_signaling", "Rooms and signaling sessions", func() (signaling.Stats, error) { return m.service.Stats(), nil })
-	obs.Expose(metrics, "sotto_store", "Database", func() (store.Stats, error) { return m.store.Stats(), nil })
-	obs.Expose(metrics, "sotto_sfu", "SFU", func() (sfu.Stats, error) {
+	obs.Expose(metrics, "sotto_signaling", func() (signaling.Stats, error) { return m.service.Stats(), nil })
+	obs.Expose(metrics, "sotto_store", func() (store.Stats, error) { return m.store.Stats(), nil })
+	obs.Expose(metrics, "sotto_sfu", func() (sfu.Stats, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		return m.node.Stats(ctx)
@@ -214,7 +214,7 @@ func (m *meetings) serveICETCP(port *tcpmux.Mux, log *slog.Logger, metrics *obs.
 			log.Error("ICE-TCP listener failed", "err", err)
 		}
 	})
-	obs.Expose(metrics, "sotto_ice_tcp", "ICE-TCP", func() (icetcp.Stats, error) { return m.streams.Stats(), nil })
+	obs.Expose(metrics, "sotto_ice_tcp", func() (icetcp.Stats, error) { return m.streams.Stats(), nil })
 }
 
 func exposeQualityScores(metrics *obs.Metrics, node *sfu.Node) {

@@ -168,7 +168,7 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 		return err
 	}
 	node.Carry(udp.Inside, turnCarrier{r.server, node.LocalAddr().Port()})
-	obs.Expose(metrics, "sotto_turn", "TURN relay", func() (turn.Stats, error) { return r.server.Stats(), nil })
+	obs.Expose(metrics, "sotto_turn", func() (turn.Stats, error) { return r.server.Stats(), nil })
 	r.engine.expose(metrics)
 	r.log.Info("relaying", "urls", r.urls, "engine", r.server.Engine(), "on", r.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
 	return nil

@@ -34,7 +34,7 @@ func newWebhooks(cfg config.Webhooks, dir string, log *slog.Logger, metrics *obs
 	if err := s.Send("server.started", time.Now(), struct{}{}); err != nil {
 		return nil, err
 	}
-	obs.Expose(metrics, "sotto_webhooks", "Webhook deliveries", func() (webhook.Stats, error) { return s.Stats(), nil })
+	obs.Expose(metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	return s, nil
 }
 

@@ -10,7 +10,7 @@ type stats struct {
 
 // Expose registers the metrics of a process's limiter and timeouts.
 func Expose(m *obs.Metrics, limiter *Limiter, timeouts *Timeouts) {
-	obs.Expose(m, "sotto_http", "HTTP limits", func() (stats, error) {
+	obs.Expose(m, "sotto_http", func() (stats, error) {
 		return stats{limiter.Refused(), timeouts.Body.Load(), timeouts.Write.Load()}, nil
 	})
 }

@@ -81,7 +81,7 @@ func logReadiness(ready func() error, log *slog.Logger) func(context.Context) er
 
 func (c Config) metrics(server *kms.Server, ready func() error) http.Handler {
 	m := obs.NewMetrics(c.Version)
-	obs.Expose(m, "sotto_kms", "KMS sessions and requests", func() (kms.Counts, error) { return server.Counts(), nil })
+	obs.Expose(m, "sotto_kms", func() (kms.Counts, error) { return server.Counts(), nil })
 	m.GaugeFunc("sotto_kms_ready", "1 if the KMS is ready, otherwise 0.", func() float64 {
 		if ready() != nil {
 			return 0
