@@ -1,10 +1,10 @@
-// Package archtest keeps the shape of the tree. It reads the sources itself
-// (a test that shells out to `go list` would be answered from the test cache)
-// and reports what breaks the direction table, the rules of the packet path,
-// the habits of the house, and the promises of docs/requirements.md.
+// Package archtest checks the structure of the repository: the direction of imports, the rules of
+// the packet path, the sizes of types and files, coding conventions, and the tests that
+// docs/requirements.md cites.
 //
-// It owns those rules and nothing else: it never changes a file, it knows
-// nothing about types, and what the linters already say it does not repeat.
+// Call [Load], then pass the files to each check. The package parses the sources itself, because a
+// test that runs `go list` would be answered from the test cache. It does no type checking, changes
+// no file, and does not repeat what the linters report.
 package archtest
 
 import (
@@ -72,7 +72,7 @@ func imported(spec *ast.ImportSpec) string {
 	return p
 }
 
-// skipped are the folders that hold no sources of ours.
+// skipped are the directories that hold no Go packages of this module.
 var skipped = map[string]bool{
 	"node_modules": true, "testdata": true, "dist": true, "out": true,
 }

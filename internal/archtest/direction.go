@@ -2,33 +2,31 @@ package archtest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// domains are the folders at the top that may hold Go packages. A new one is
-// a decision, not an accident.
+// domains are the top-level directories that may hold Go packages.
 var domains = map[string]bool{
 	"cmd": true, "bench": true, "client": true, "web": true, "internal": true,
 	"sfu": true, "turn": true, "perc": true, "signaling": true, "kms": true,
-	"messaging": true, "control": true, "bpf": true,
+	"messaging": true, "control": true, "bpf": true, "sip": true,
 }
 
-// edges are the only ways from one domain into another. A third needs a note
-// in docs/architecture.md. Both sides are a folder and what is below it; an exact
-// target is marked with a trailing "$".
-var edges = []struct{ from, to string }{
-	{"sfu/transport", "perc"}, // the leg seals and opens with perc/srtp
-	{"signaling", "sfu$"},     // the use-cases join a conference
-	{"turn/relay", "bpf"},     // an engine is a policy over the kernel's programs (docs/design/turn.md)
+// edges lists the other domains that a domain may import. A new edge needs its reason in
+// docs/architecture.md.
+var edges = map[string][]string{
+	"sfu":       {"perc"},           // SRTP
+	"signaling": {"sfu"},            // a session joins a conference
+	"turn":      {"bpf"},            // the kernel relay
+	"sip":       {"client", "perc"}, // the gateway joins meetings as a client
 }
 
-// doors are the parts that stand above their root: through them the world
-// comes to the use-cases in it (docs/architecture.md). Every other
-// part lies below its root and does not know it.
-var doors = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true}
+// frontends are the subpackages that may import the root package of their domain, because they
+// adapt the outside world to it.
+var frontends = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true}
 
-// browserStack is for clients and tests: the appliance runs no PeerConnection
-// of its own, and an import is how one would come back.
+// browserStack is for clients and tests only: the server does not use a PeerConnection.
 const browserStack = "github.com/pion/webrtc/"
 
 // Direction checks the import table.
@@ -36,7 +34,7 @@ func Direction(files []*File) []Finding {
 	var out []Finding
 	for _, f := range files {
 		if top := first(f.Dir); !domains[top] {
-			out = append(out, Finding{f.Path, 0, fmt.Sprintf("%q is no domain of the import table", top)})
+			out = append(out, Finding{f.Path, 0, fmt.Sprintf("top-level directory %q is not a domain in the import table", top)})
 			continue
 		}
 		for _, spec := range f.AST.Imports {
@@ -63,14 +61,14 @@ func refused(f *File, pkg string) string {
 	case to == "internal":
 		return ""
 	case from == to:
-		if target == to && f.Dir != to && !doors[f.Dir] {
-			return fmt.Sprintf("part %s imports its root %s", f.Dir, to)
+		if target == to && f.Dir != to && !frontends[f.Dir] {
+			return fmt.Sprintf("subpackage %s imports its root package %s", f.Dir, to)
 		}
 		return ""
 	case from == "internal":
-		return fmt.Sprintf("internal package %s imports %s: internal knows no domain", f.Dir, target)
+		return fmt.Sprintf("internal package %s imports %s: internal packages may not import a domain", f.Dir, target)
 	case to == "cmd":
-		return fmt.Sprintf("%s imports %s: nothing imports cmd", f.Dir, target)
+		return fmt.Sprintf("%s imports %s: no package may import cmd", f.Dir, target)
 	case to == "web" || to == "bench":
 		if from == "cmd" {
 			return ""
@@ -80,21 +78,13 @@ func refused(f *File, pkg string) string {
 		return ""
 	case to == "client" && f.Test:
 		return ""
+	case slices.Contains(edges[from], to):
+		return ""
 	}
-	for _, e := range edges {
-		exact := strings.HasSuffix(e.to, "$")
-		if within(f.Dir, e.from) && (target == strings.TrimSuffix(e.to, "$") || !exact && within(target, e.to)) {
-			return ""
-		}
-	}
-	return fmt.Sprintf("%s imports %s: no such edge between domains", f.Dir, target)
+	return fmt.Sprintf("%s imports %s: no such edge in the import table", f.Dir, target)
 }
 
 func first(dir string) string {
 	top, _, _ := strings.Cut(dir, "/")
 	return top
-}
-
-func within(dir, root string) bool {
-	return dir == root || strings.HasPrefix(dir, root+"/")
 }

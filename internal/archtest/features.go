@@ -59,7 +59,7 @@ func ParseFeatures(page []byte) (ids []string, rows []Row, err error) {
 		if shown != "open" {
 			refs := quoted.FindAllStringSubmatch(shown, -1)
 			if len(refs) == 0 {
-				return nil, nil, fmt.Errorf("archtest: features line %d: row %s names no test and does not say open", i+1, row.ID)
+				return nil, nil, fmt.Errorf("archtest: features line %d: row %s cites no test and is not marked open", i+1, row.ID)
 			}
 			for _, r := range refs {
 				path, name, ok := strings.Cut(r[1], ":")
@@ -125,7 +125,7 @@ func Features(root fs.FS, page string, files []*File) ([]Finding, error) {
 	}
 	for _, row := range rows {
 		if !missing[row.ID] {
-			out = append(out, Finding{page, row.Line, "row " + row.ID + " is not in the list of rows, or stands twice"})
+			out = append(out, Finding{page, row.Line, "row " + row.ID + " is not in the list of rows, or appears twice"})
 		}
 		delete(missing, row.ID)
 		for _, ref := range row.Tests {
@@ -185,7 +185,7 @@ func unprovenGo(files []*File, ref Ref, id string) string {
 			}
 			source := f.Text[f.fset.Position(start).Offset:f.fset.Position(fn.End()).Offset]
 			if !names(source, id) {
-				return "does not name the row"
+				return "does not mention the row ID"
 			}
 			return ""
 		}
@@ -229,7 +229,7 @@ func unprovenScript(text []byte, title, id string) string {
 			end = commentAbove(text, all[i+1][0])
 		}
 		if !names(text[commentAbove(text, m[0]):end], id) {
-			return "does not name the row"
+			return "does not mention the row ID"
 		}
 		return ""
 	}

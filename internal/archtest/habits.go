@@ -7,8 +7,7 @@ import (
 	"regexp"
 )
 
-// longest is the most lines a hand-written file may have: the tail rots
-// first.
+// longest is the maximum number of lines in a file that is not generated.
 const longest = 900
 
 var (
@@ -19,9 +18,8 @@ var (
 	citation = regexp.MustCompile(`\bRFC(\d|-\d| +\d+[ ,]+([Ss]ection|[Ss]ec[t]?\.|§ ))`)
 )
 
-// Habits checks what the house style asks and no linter looks at: length of
-// files, marks of work put off, the form of citations, and tests that sleep
-// on a real clock.
+// Habits checks conventions that no linter covers: file length, markers of
+// deferred work, the form of RFC citations, and tests that sleep on a real clock.
 func Habits(files []*File) []Finding {
 	var out []Finding
 	for _, f := range files {
@@ -29,12 +27,12 @@ func Habits(files []*File) []Finding {
 			continue
 		}
 		if n := bytes.Count(f.Text, []byte("\n")); n > longest {
-			out = append(out, Finding{f.Path, 0, fmt.Sprintf("%d lines: split what passes %d", n, longest)})
+			out = append(out, Finding{f.Path, 0, fmt.Sprintf("%d lines, and the limit is %d: split the file", n, longest)})
 		}
 		for _, group := range f.AST.Comments {
 			for _, c := range group.List {
 				if m := marks.FindString(c.Text); m != "" {
-					out = append(out, Finding{f.Path, f.line(c), "comment has " + m})
+					out = append(out, Finding{f.Path, f.line(c), "comment has " + m + ": do the work or fix the finding instead"})
 				}
 				if m := citation.FindString(c.Text); m != "" {
 					out = append(out, Finding{f.Path, f.line(c), fmt.Sprintf("citation %q: write it as RFC 8656 §12.4", m)})

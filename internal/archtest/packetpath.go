@@ -27,9 +27,9 @@ var offPathNames = []struct {
 }{
 	{"net", map[string]string{"Addr": "use netip.AddrPort"}},
 	{"time", map[string]string{
-		"Now":   "take now from the caller",
-		"Since": "take now from the caller",
-		"Until": "take now from the caller",
+		"Now":   "take the current time as a parameter",
+		"Since": "take the current time as a parameter",
+		"Until": "take the current time as a parameter",
 	}},
 }
 
@@ -50,7 +50,7 @@ func PacketPath(files []*File) []Finding {
 		for _, set := range offPathNames {
 			name := f.importName(set.pkg)
 			if name == "." {
-				out = append(out, Finding{f.Path, 0, "imports " + set.pkg + " by a dot on the packet path"})
+				out = append(out, Finding{f.Path, 0, "imports " + set.pkg + " with a dot import on the packet path"})
 			}
 			if name == "" || name == "." {
 				continue
