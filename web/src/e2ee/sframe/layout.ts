@@ -1,0 +1,85 @@
+// Where the SFrame ciphertext lies in a frame of each codec. The layouts are specified in
+// docs/reference/e2ee-protocol.md; perc/frame implements the same ones in Go.
+
+import { av1 } from './av1';
+import { type Bytes, concatBytes } from './bytes';
+import { h264 } from './h264';
+
+export type Codec = 'opus' | 'red' | 'vp8' | 'vp9' | 'h264' | 'av1';
+
+/** A frame that is ready for encryption. */
+export interface PlainFrame {
+  readonly plaintext: Bytes;
+  /** Clear bytes that are authenticated, and that the decoder gets before the plaintext. */
+  readonly prefix?: Bytes;
+  /** Builds the frame to send from the SFrame ciphertext. */
+  wrap(ciphertext: Bytes): Bytes;
+}
+
+/** One SFrame ciphertext of a received frame. */
+export interface EncryptedUnit {
+  readonly ciphertext: Bytes;
+  readonly prefix?: Bytes;
+}
+
+export interface Layout {
+  /** The first byte of the SFrame metadata, so that no frame authenticates as another codec's. */
+  readonly id: number;
+  /** Returns null if the frame is malformed. */
+  split(frame: Bytes): PlainFrame | null;
+  /** Returns no unit if the frame is malformed. */
+  extract(frame: Bytes): EncryptedUnit[];
+}
+
+function createWholeFrameLayout(id: number): Layout {
+  return {
+    id,
+    split: (frame) => ({ plaintext: frame, wrap: (ciphertext) => ciphertext }),
+    extract: (frame) => [{ ciphertext: frame }],
+  };
+}
+
+/** Depacketizers read the key frame bit and, in a key frame, the resolution (RFC 6386 §9.1). */
+function findVP8Prefix(frame: Bytes): Bytes | null {
+  const length = (frame[0] ?? 0) & 1 ? 1 : 10;
+  return frame.length < length ? null : frame.subarray(0, length);
+}
+
+const vp8: Layout = {
+  id: 2,
+  split(frame) {
+    const prefix = findVP8Prefix(frame);
+    return prefix && { prefix, plaintext: frame.subarray(prefix.length), wrap: (ciphertext) => concatBytes([prefix, ciphertext]) };
+  },
+  extract(frame) {
+    const prefix = findVP8Prefix(frame);
+    return prefix ? [{ prefix, ciphertext: frame.subarray(prefix.length) }] : [];
+  },
+};
+
+/** RED has no layout of its own: each of its blocks is an Opus frame. */
+export const layouts: Readonly<Record<Exclude<Codec, 'red'>, Layout>> = {
+  opus: createWholeFrameLayout(1),
+  vp8,
+  vp9: createWholeFrameLayout(3),
+  h264,
+  av1,
+};
+
+export function buildMetadata(layout: Layout, prefix: Bytes | undefined): Bytes {
+  return concatBytes([[layout.id], prefix ?? []]);
+}
+
+const RED_PAYLOAD_TYPE = 63; // in every offer of the node
+
+const codecsByMimeType = new Map<string, Codec>([
+  ['audio/opus', 'opus'], ['audio/red', 'red'],
+  ['video/vp8', 'vp8'], ['video/vp9', 'vp9'], ['video/h264', 'h264'], ['video/av1', 'av1'],
+]);
+
+/** Identifies the codec of a frame from its metadata; null if it has no layout. */
+export function identifyCodec(mimeType: string | undefined, payloadType: number | undefined): Codec | null {
+  const codec = codecsByMimeType.get(mimeType?.toLowerCase() ?? '') ?? null;
+  // A Chromium sender labels RED with the MIME type of the codec inside.
+  return codec === 'opus' && payloadType === RED_PAYLOAD_TYPE ? 'red' : codec;
+}

@@ -1,0 +1,128 @@
+import type { SlotReport } from '../frames';
+import { type Bytes, concatBytes } from './bytes';
+import { parseHeader } from './cipher';
+import type { KeyRing, Origin } from './keyring';
+import { buildMetadata, type EncryptedUnit, type Layout, layouts } from './layout';
+import { KeyFrameRecovery, type MediaFrame } from './media';
+import { encodeRED, parseRED, type RedundantBlock } from './red';
+import type { Arrival } from './replay';
+
+/** How long after its first arrival a frame may come again because a slot was rebound. */
+export const REBIND_GRACE_MS = 2000;
+
+type Outcome =
+  | { readonly kind: 'decrypted'; readonly data: Bytes; readonly origin: Origin }
+  | { readonly kind: 'repeat'; readonly first: Arrival | undefined }
+  | { readonly kind: 'forged' | 'undecryptable' };
+
+const FORGED: Outcome = { kind: 'forged' };
+const UNDECRYPTABLE: Outcome = { kind: 'undecryptable' };
+
+const createCounts = () => ({ decrypted: 0, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 });
+const isSameOrigin = (a: Origin, b: Origin) => a.participant === b.participant && a.source === b.source;
+
+let nextSlot = 0;
+
+/** Decrypts the frames of one RTCRtpReceiver, one at a time. */
+export class FrameReceiver {
+  private readonly ring: KeyRing;
+  private readonly mid: string;
+  private readonly slot = nextSlot++;
+  private readonly recovery: KeyFrameRecovery;
+  private counts = createCounts();
+  private origin: Origin | null = null;
+  /** The latest frames were repeats that began with a key frame, as the SFU's cache sends them. */
+  private inCachedRun = false;
+
+  constructor(ring: KeyRing, mid: string, requestKeyFrame: () => void) {
+    this.ring = ring;
+    this.mid = mid;
+    this.recovery = new KeyFrameRecovery(requestKeyFrame);
+  }
+
+  /** Returns the bytes for the decoder, or null to drop the frame. */
+  async process(frame: MediaFrame): Promise<Bytes | null> {
+    if (frame.data.length === 0) return null;
+    const arrival = { slot: this.slot, rtpTimestamp: frame.rtpTimestamp, time: performance.now() };
+    const outcome = await this.decryptFrame(frame, arrival);
+    if (outcome.kind === 'repeat') {
+      this.classifyRepeat(frame, arrival, outcome.first);
+      return null;
+    }
+    this.inCachedRun = false;
+    let data = frame.data;
+    if (outcome.kind === 'decrypted') {
+      this.counts.decrypted++;
+      this.origin = outcome.origin;
+      data = outcome.data;
+    } else if (this.ring.acceptsPlaintext) {
+      this.counts.plaintext++;
+    } else {
+      this.counts[outcome.kind]++;
+      this.recovery.noteDropped(frame);
+      return null;
+    }
+    return this.recovery.checkDecodable(frame) ? data : null;
+  }
+
+  /** Returns what happened since the previous call; null if no frame was counted. */
+  takeReport(): SlotReport | null {
+    if (Object.values(this.counts).every((count) => count === 0)) return null;
+    const report = { mid: this.mid, origin: this.origin, ...this.counts };
+    this.counts = createCounts();
+    this.origin = null;
+    return report;
+  }
+
+  private classifyRepeat(frame: MediaFrame, arrival: Arrival, first: Arrival | undefined): void {
+    // A retransmission, or a late packet whose block RED has delivered.
+    if (first?.slot === arrival.slot && first.rtpTimestamp === arrival.rtpTimestamp) return;
+    this.recovery.noteDropped(frame);
+    const recent = first !== undefined && arrival.time - first.time <= REBIND_GRACE_MS;
+    this.inCachedRun = recent && (this.inCachedRun || frame.type === 'key');
+    if (!this.inCachedRun && !(recent && first.slot !== arrival.slot)) this.counts.replayed++;
+  }
+
+  private async decryptFrame({ codec, data }: MediaFrame, arrival: Arrival): Promise<Outcome> {
+    if (codec === null) return UNDECRYPTABLE;
+    if (codec === 'red') return this.decryptRED(data, arrival);
+    const layout = layouts[codec];
+    let joined = UNDECRYPTABLE;
+    for (const unit of layout.extract(data)) {
+      const outcome = await this.decryptUnit(layout, unit, arrival);
+      if (outcome.kind !== 'decrypted') return outcome;
+      if (joined.kind !== 'decrypted') joined = outcome;
+      else if (isSameOrigin(joined.origin, outcome.origin)) joined = { ...outcome, data: concatBytes([joined.data, outcome.data]) };
+      else return FORGED;
+    }
+    return joined;
+  }
+
+  /** Keeps only the redundant blocks that fill a gap, so that most packets cost one decryption. */
+  private async decryptRED(data: Bytes, arrival: Arrival): Promise<Outcome> {
+    const payload = parseRED(data);
+    if (!payload) return UNDECRYPTABLE;
+    const primary = await this.decryptUnit(layouts.opus, { ciphertext: payload.primary }, arrival);
+    if (primary.kind !== 'decrypted') return primary;
+    const redundant: RedundantBlock[] = [];
+    for (const { offset, data: ciphertext } of payload.redundant) {
+      const header = parseHeader(ciphertext);
+      const context = header && this.ring.findContext(header.kid);
+      if (!context || !isSameOrigin(context.origin, primary.origin) || !context.window.isFresh(header.counter)) continue;
+      const block = await this.decryptUnit(layouts.opus, { ciphertext }, { ...arrival, rtpTimestamp: (arrival.rtpTimestamp - offset) >>> 0 });
+      if (block.kind === 'decrypted') redundant.push({ offset, data: block.data });
+      else if (block.kind === 'forged') this.counts.forged++;
+    }
+    return { ...primary, data: encodeRED({ redundant, primary: primary.data }) };
+  }
+
+  private async decryptUnit(layout: Layout, { ciphertext, prefix }: EncryptedUnit, arrival: Arrival): Promise<Outcome> {
+    const header = parseHeader(ciphertext);
+    const context = header && this.ring.findContext(header.kid);
+    if (!context) return UNDECRYPTABLE;
+    const plaintext = await (await context.key).decrypt(header, buildMetadata(layout, prefix), ciphertext);
+    if (!plaintext) return FORGED;
+    if (!context.window.accept(header.counter, arrival)) return { kind: 'repeat', first: context.window.findArrival(header.counter) };
+    return { kind: 'decrypted', origin: context.origin, data: prefix ? concatBytes([prefix, plaintext]) : plaintext };
+  }
+}

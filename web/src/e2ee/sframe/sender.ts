@@ -1,0 +1,57 @@
+import type { Source } from '../../wire';
+import type { Bytes } from './bytes';
+import type { KeyRing } from './keyring';
+import { buildMetadata, type Layout, layouts } from './layout';
+import { KeyFrameRecovery, type MediaFrame } from './media';
+import { encodeRED, parseRED } from './red';
+
+/** The number of encrypted primary blocks that are kept for RED to repeat. */
+const RED_HISTORY = 16;
+
+/** Encrypts the frames of one RTCRtpSender, one at a time. */
+export class FrameSender {
+  private readonly ring: KeyRing;
+  private readonly recovery: KeyFrameRecovery;
+  private readonly sentBlocks: { rtpTimestamp: number; data: Bytes }[] = [];
+
+  constructor(ring: KeyRing, requestKeyFrame: () => void) {
+    this.ring = ring;
+    this.recovery = new KeyFrameRecovery(requestKeyFrame);
+  }
+
+  /** Returns the bytes to send, or null to drop the frame. */
+  async process(frame: MediaFrame, source: Source): Promise<Bytes | null> {
+    if (frame.data.length === 0) return null;
+    const data = this.ring.sendMode === 'plaintext' ? frame.data : await this.encryptFrame(frame, source);
+    // Delta frames are sent even before the key frame: they let the SFU request one as well.
+    if (data) this.recovery.checkDecodable(frame);
+    else this.recovery.noteDropped(frame);
+    return data;
+  }
+
+  private async encryptFrame(frame: MediaFrame, source: Source): Promise<Bytes | null> {
+    if (frame.codec === null) return null;
+    return frame.codec === 'red' ? this.encryptRED(frame, source) : this.encryptWithLayout(layouts[frame.codec], frame.data, source);
+  }
+
+  private async encryptWithLayout(layout: Layout, data: Bytes, source: Source): Promise<Bytes | null> {
+    const plain = layout.split(data);
+    if (!plain) return null;
+    const ciphertext = await this.ring.encrypt(source, buildMetadata(layout, plain.prefix), plain.plaintext);
+    return ciphertext && plain.wrap(ciphertext);
+  }
+
+  /** A redundant block repeats the ciphertext that it had as a primary block, or is left out. */
+  private async encryptRED({ data, rtpTimestamp }: MediaFrame, source: Source): Promise<Bytes | null> {
+    const payload = parseRED(data);
+    if (!payload?.primary.length) return null;
+    const primary = await this.encryptWithLayout(layouts.opus, payload.primary, source);
+    if (!primary) return null;
+    const redundant = payload.redundant.flatMap(({ offset }) => {
+      const sent = this.sentBlocks.findLast((block) => block.rtpTimestamp === (rtpTimestamp - offset) >>> 0);
+      return sent ? [{ offset, data: sent.data }] : [];
+    });
+    if (this.sentBlocks.push({ rtpTimestamp, data: primary }) > RED_HISTORY) this.sentBlocks.shift();
+    return encodeRED({ redundant, primary });
+  }
+}

@@ -1,0 +1,105 @@
+// The frame worker: connects the browser's encoded transforms to FrameSender and FrameReceiver.
+
+import type { Source } from '../../wire';
+import type { Bytes } from './bytes';
+import { KeyRing } from './keyring';
+import { identifyCodec } from './layout';
+import type { MediaFrame } from './media';
+import type { Command, TransformOptions, WorkerEvent } from './messages';
+import { FrameReceiver } from './receiver';
+import { runSelfTest } from './selftest';
+import { FrameSender } from './sender';
+
+const REPORT_INTERVAL_MS = 1000;
+
+type EncodedFrame = RTCEncodedAudioFrame | RTCEncodedVideoFrame;
+
+/** RTCRtpScriptTransformer, which the DOM typings lack. */
+interface Transformer {
+  readonly options: TransformOptions;
+  readonly readable: ReadableStream<EncodedFrame>;
+  readonly writable: WritableStream<EncodedFrame>;
+  generateKeyFrame?(): Promise<unknown>;
+  sendKeyFrameRequest?(): Promise<unknown>;
+}
+
+const scope = self as unknown as {
+  onmessage: (event: MessageEvent<Command>) => void;
+  onrtctransform: (event: { transformer: Transformer }) => void;
+  postMessage(event: WorkerEvent): void;
+};
+
+const ring = new KeyRing();
+const receivers = new Set<FrameReceiver>();
+const changedSources = new Map<number, Source>();
+
+function describeFrame(frame: EncodedFrame): MediaFrame {
+  const { mimeType, payloadType, rtpTimestamp } = frame.getMetadata();
+  return {
+    data: new Uint8Array(frame.data),
+    codec: identifyCodec(mimeType, payloadType),
+    type: 'type' in frame ? (frame.type === 'key' ? 'key' : 'delta') : 'audio',
+    rtpTimestamp: rtpTimestamp ?? frame.timestamp,
+  };
+}
+
+/** Processes frames in order until the stream ends. `process` returns whole buffers. */
+async function pipeFrames({ readable, writable }: Transformer, process: (frame: MediaFrame) => Promise<Bytes | null>): Promise<void> {
+  const reader = readable.getReader();
+  const writer = writable.getWriter();
+  for (;;) {
+    // Both streams fail when their connection closes.
+    const frame = (await reader.read().catch(() => null))?.value;
+    if (!frame) return;
+    const data = await process(describeFrame(frame));
+    if (!data) continue;
+    frame.data = data.buffer;
+    writer.write(frame).catch(() => undefined);
+  }
+}
+
+async function runTransform(transformer: Transformer): Promise<void> {
+  const { options } = transformer;
+  if ('mid' in options) {
+    const receiver = new FrameReceiver(ring, options.mid, () => void transformer.sendKeyFrameRequest?.().catch(() => undefined));
+    receivers.add(receiver);
+    await pipeFrames(transformer, (frame) => receiver.process(frame));
+    receivers.delete(receiver);
+    return;
+  }
+  const sender = new FrameSender(ring, () => {
+    const askPage = () => scope.postMessage({ type: 'keyFrameNeeded', sender: options.sender });
+    if (transformer.generateKeyFrame) transformer.generateKeyFrame().catch(askPage);
+    else askPage();
+  });
+  await pipeFrames(transformer, (frame) => sender.process(frame, changedSources.get(options.sender) ?? options.source));
+}
+
+scope.onrtctransform = ({ transformer }) => {
+  runTransform(transformer).catch((error: unknown) => scope.postMessage({ type: 'failed', reason: String(error) }));
+};
+
+scope.onmessage = ({ data: command }) => {
+  switch (command.type) {
+    case 'addEpoch':
+      ring.addEpoch(command.keys);
+      break;
+    case 'setSendMode':
+      ring.sendMode = command.mode;
+      break;
+    case 'acceptPlaintext':
+      ring.acceptsPlaintext = command.accept;
+      break;
+    case 'setSource':
+      changedSources.set(command.sender, command.source);
+      break;
+    case 'selfTest':
+      void runSelfTest().catch(() => false).then((passed) => scope.postMessage({ type: 'selfTested', passed }));
+      break;
+  }
+  scope.postMessage({ type: 'done' });
+};
+
+setInterval(() => {
+  scope.postMessage({ type: 'report', slots: [...receivers].flatMap((receiver) => receiver.takeReport() ?? []) });
+}, REPORT_INTERVAL_MS);
