@@ -9,6 +9,8 @@
 //
 // That command only adds to the lists, because every commit on main is a release. To withdraw an
 // entry that has not reached main, restore the list from main and run the command again.
+// Hidden flags, and routes whose path is assembled at run time, cannot be discovered: add them to
+// the list by hand, and the tests probe for them.
 //
 // Further tests use the first release itself:
 //
