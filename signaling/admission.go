@@ -62,7 +62,7 @@ type roomAdmission struct {
 	loaded bool
 }
 
-// open takes a reference to a room, like enter, and loads its admission policy.
+// open takes a reference to a room, like enter, and loads its admission and encryption policies.
 func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 	r, refusal := s.enter(id)
 	if refusal != nil {
@@ -71,6 +71,10 @@ func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
 	if err := r.admission.loadPolicy(ctx); err != nil {
 		s.exit(r)
 		return nil, s.public(err, "load the admission policy")
+	}
+	if err := r.encryption.load(ctx); err != nil {
+		s.exit(r)
+		return nil, s.public(err, "load the encryption policy")
 	}
 	return r, nil
 }

@@ -58,7 +58,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if err != nil {
 		return nil, nil, err
 	}
-	room, refusal := s.enter(p.Room)
+	room, refusal := s.open(ctx, p.Room)
 	if refusal != nil {
 		return nil, nil, refusal
 	}
@@ -68,6 +68,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		s.exit(room)
 		return nil, nil, refusal
 	}
+	room.encryption.awaitPlaintext(ctx)
 	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{Participant: v.id, Offer: r.Offer})
 	if err != nil {
 		b.removeViewer(v)
@@ -123,6 +124,9 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 	if started = b.audience == nil; started {
 		p := Principal{Room: r.id, Role: wire.RoleParticipant, pass: Pass{Holder: id.New("h_")}}
 		sess := newDirectSession(r, p, broadcastName, &StreamRequest{Client: "whep"})
+		if refusal := r.encryption.addCause(string(sess.participant), wire.FallbackCause{Kind: wire.FallbackWHEP}); refusal != nil {
+			return false, refusal
+		}
 		b.audience = &audience{
 			session: sess, refresh: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 			viewers: map[sfu.ParticipantID]*viewer{},

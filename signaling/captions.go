@@ -15,7 +15,7 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	if refusal := validateText(q.Text); refusal != nil {
+	if refusal := sess.room.encryption.validateMessage(sess, q.Text, q.Sealed); refusal != nil {
 		return nil, refusal
 	}
 	r := sess.room
@@ -39,9 +39,10 @@ func (sess *Session) caption(q *wire.Caption) (wire.Reply, *wire.Error) {
 	}
 	body, ok := r.encode(&wire.CaptionLine{
 		From: string(sess.participant), Speaker: q.Speaker, Language: language, Passage: q.Passage, Text: q.Text, Final: q.Final,
+		Sealed: q.Sealed,
 	})
 	for _, m := range r.seated {
-		if ok && m.reads == language && m.breakoutID == sess.breakoutID {
+		if ok && m.reads == language && m.breakoutID == sess.breakoutID && r.encryption.canRead(m, q.Sealed) {
 			m.enqueueEvent(body, true)
 		}
 	}

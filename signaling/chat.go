@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/chat"
@@ -18,7 +19,7 @@ type roomChat struct {
 }
 
 func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat) (wire.Reply, *wire.Error) {
-	if refusal := validateText(q.Text); refusal != nil {
+	if refusal := c.room.encryption.validateMessage(sess, q.Text, q.Sealed); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {
@@ -35,7 +36,7 @@ func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat)
 		return nil, refusal
 	}
 	m := c.log.Append(chat.Message{
-		ChatLine: wire.ChatLine{From: string(sess.participant), Name: sess.name, Text: q.Text, Everywhere: q.Everywhere},
+		ChatLine: wire.ChatLine{From: string(sess.participant), Name: sess.name, Text: q.Text, Sealed: q.Sealed, Everywhere: q.Everywhere},
 		Author:   sess.principal.Person(), Breakout: sess.breakoutID,
 	}, time.Now())
 	c.sendToReaders(m, &m.ChatLine)
@@ -43,7 +44,7 @@ func (c *roomChat) sendMessage(ctx context.Context, sess *Session, q *wire.Chat)
 }
 
 func (c *roomChat) editMessage(sess *Session, q *wire.ChatEdit) (wire.Reply, *wire.Error) {
-	if refusal := validateText(q.Text); refusal != nil {
+	if refusal := c.room.encryption.validateMessage(sess, q.Text, q.Sealed); refusal != nil {
 		return nil, refusal
 	}
 	if refusal := sess.limitRoomEvents(); refusal != nil {
@@ -54,11 +55,11 @@ func (c *roomChat) editMessage(sess *Session, q *wire.ChatEdit) (wire.Reply, *wi
 	if refusal := c.checkSender(sess); refusal != nil {
 		return nil, refusal
 	}
-	m, err := c.log.Edit(q.Line, q.Text, chat.Editor{Author: sess.principal.Person(), Breakout: sess.breakoutID}, time.Now())
+	m, err := c.log.Edit(q.Line, q.Text, q.Sealed, chat.Editor{Author: sess.principal.Person(), Breakout: sess.breakoutID}, time.Now())
 	if err != nil {
 		return nil, chatError(err)
 	}
-	c.sendToReaders(m, &wire.ChatEdited{ID: m.ID, Text: m.Text, Edited: m.Edited})
+	c.sendToReaders(m, &wire.ChatEdited{ID: m.ID, Text: m.Text, Sealed: m.Sealed, Edited: m.Edited})
 	return &wire.ChatEditOK{}, nil
 }
 
@@ -78,6 +79,7 @@ func (c *roomChat) listHistory(sess *Session) (wire.Reply, *wire.Error) {
 	c.room.mu.Lock()
 	defer c.room.mu.Unlock()
 	lines, truncated := c.log.History(sess.breakoutID)
+	lines = slices.DeleteFunc(lines, func(l wire.ChatLine) bool { return !c.room.encryption.canRead(sess, l.Sealed) })
 	return &wire.HistoryOK{Lines: lines, Cut: truncated}, nil
 }
 
@@ -110,10 +112,12 @@ func (c *roomChat) checkSender(sess *Session) *wire.Error {
 
 // sendToReaders sends an event to the participants who can see a message. The room's lock is held.
 func (c *roomChat) sendToReaders(m chat.Message, e wire.Event) {
-	if m.Everywhere {
-		c.room.sendToAll(everywhere, e)
-	} else {
-		c.room.sendToAll(m.Breakout, e)
+	body, ok := c.room.encode(e)
+	_, deleted := e.(*wire.ChatDeleted) // a client may have seen the message before it was encrypted by an edit
+	for _, sess := range c.room.seated {
+		if ok && (m.Everywhere || sess.breakoutID == m.Breakout) && (deleted || c.room.encryption.canRead(sess, m.Sealed)) {
+			sess.enqueueEvent(body, true)
+		}
 	}
 }
 

@@ -32,7 +32,12 @@ func (s *Service) record(ctx context.Context, room, by string) error {
 	if s.cfg.Recorder == nil {
 		return refuse(wire.Forbidden, "recording is disabled on this server", "ask the operator to enable it")
 	}
-	if err := s.cfg.Recorder.StartRecording(ctx, room, by); err != nil {
+	r, refusal := s.open(ctx, room)
+	if refusal != nil {
+		return refusal
+	}
+	defer s.exit(r)
+	if err := r.encryption.startRecording(ctx, func() error { return s.cfg.Recorder.StartRecording(ctx, room, by) }); err != nil {
 		return err
 	}
 	s.log.Info("signaling: recording started", slog.String("room", room), slog.String("by", by))
@@ -93,4 +98,5 @@ func (s *Service) recorded(room string, v *sfu.Recording) {
 	defer r.mu.Unlock()
 	r.recording = state
 	r.sendToAll(everywhere, &wire.Recording{Recording: state})
+	r.encryption.setRecording(state.Active)
 }

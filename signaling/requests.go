@@ -124,6 +124,10 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return sess.caption(r)
 	case *wire.Captions:
 		return sess.captions(r)
+	case *wire.SetEncryption:
+		return room.encryption.handleSetPolicy(ctx, sess, r)
+	case *wire.E2EEKey, *wire.E2EECommit, *wire.E2EEReady, *wire.E2EEReset:
+		return room.encryption.handleGroupRequest(sess, r)
 	case *wire.Restart:
 		return sess.media.restart(ctx)
 	case *wire.Ping:

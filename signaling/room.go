@@ -30,12 +30,13 @@ type room struct {
 	metadata  string
 	lingers   *time.Timer // flushes delayed reports; nil if there are none
 
-	admission roomAdmission
-	lobby     roomLobby
-	chat      roomChat
-	reactions roomReactions
-	breakouts roomBreakouts
-	broadcast roomBroadcast
+	admission  roomAdmission
+	lobby      roomLobby
+	chat       roomChat
+	reactions  roomReactions
+	breakouts  roomBreakouts
+	broadcast  roomBroadcast
+	encryption roomEncryption
 }
 
 func newRoom(s *Service, id string) *room {
@@ -45,6 +46,7 @@ func newRoom(s *Service, id string) *room {
 	}
 	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1)}
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
+	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}
 	r.chat.room, r.reactions.room, r.breakouts.room, r.broadcast.room = r, r, r, r
 	return r
 }
@@ -178,6 +180,7 @@ func (r *room) track(id string) (*Session, *wire.Track) {
 func (r *room) unseat(m *Session, reason wire.LeftReason) {
 	delete(r.members, m.participant)
 	r.seated = slices.DeleteFunc(r.seated, func(s *Session) bool { return s == m })
+	defer r.encryption.leave(m) // after the left event, which explains the change of keys
 	if !m.seated {
 		return
 	}

@@ -35,15 +35,19 @@ type Rooms struct {
 	ids *id.Rooms
 	db  *store.Store // nil: in memory only
 
-	mu     sync.Mutex
-	closed map[string]bool // without a store
-	doors  map[string]Door // the same
-	codes  map[string]shortCode
+	mu         sync.Mutex
+	closed     map[string]bool // without a store
+	doors      map[string]Door // the same
+	codes      map[string]shortCode
+	encryption map[string]EncryptionPolicy
 }
 
 // NewRooms returns the directory for the ids. Without a store closed rooms are known until the process ends.
 func NewRooms(ids *id.Rooms, db *store.Store) *Rooms {
-	return &Rooms{ids: ids, db: db, closed: map[string]bool{}, doors: map[string]Door{}, codes: map[string]shortCode{}}
+	return &Rooms{
+		ids: ids, db: db, closed: map[string]bool{}, doors: map[string]Door{}, codes: map[string]shortCode{},
+		encryption: map[string]EncryptionPolicy{},
+	}
 }
 
 // Create implements Directory.

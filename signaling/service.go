@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -36,7 +37,10 @@ type Service struct {
 	closeOnce sync.Once
 }
 
-type counters struct{ joins, resumes, expired, slow, violations, ingests, views atomic.Int64 }
+type counters struct {
+	joins, resumes, expired, slow, violations, ingests, views atomic.Int64
+	e2ee                                                      [group.Occurrences]atomic.Int64
+}
 
 // Stats are figures for operators. The first three are of now, the others count from the start.
 type Stats struct {
@@ -52,6 +56,13 @@ type Stats struct {
 	Ingests    int64 `metric:"ingests_total" help:"WHIP streams that joined a meeting."`
 	Views      int64 `metric:"views_total" help:"Broadcast (WHEP) viewer sessions started."`
 	Missed     int64 `metric:"missed_total" help:"Meeting lifecycle events dropped because the event listener was too slow."`
+
+	Commits        int64 `metric:"e2ee_commits_total" help:"MLS commits accepted, each of which starts an epoch."`
+	CommitTimeouts int64 `metric:"e2ee_commit_timeouts_total" help:"Members passed over because they did not commit in time."`
+	StepTimeouts   int64 `metric:"e2ee_step_timeouts_total" help:"Members passed over because they did not acknowledge a key change in time."`
+	Resets         int64 `metric:"e2ee_resets_total" help:"Reports of members that could not process an MLS commit or Welcome."`
+	GroupRestarts  int64 `metric:"e2ee_restarts_total" help:"MLS groups restarted."`
+	Fallbacks      int64 `metric:"e2ee_fallbacks_total" help:"Meetings that fell back to hop-by-hop encryption."`
 }
 
 // New returns a Service. The caller closes it.
@@ -222,6 +233,10 @@ func (s *Service) Stats() Stats {
 	st.Slow, st.Violations = s.counters.slow.Load(), s.counters.violations.Load()
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.Missed = s.lives.missed.Load()
+	e2ee := &s.counters.e2ee
+	st.Commits, st.CommitTimeouts = e2ee[group.CommitAccepted].Load(), e2ee[group.CommitTimedOut].Load()
+	st.StepTimeouts, st.Resets = e2ee[group.StepTimedOut].Load(), e2ee[group.ResetReported].Load()
+	st.GroupRestarts, st.Fallbacks = e2ee[group.Restarted].Load(), e2ee[group.FellBack].Load()
 	return st
 }
 
@@ -322,6 +337,10 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if refusal != nil {
 		return wire.Meeting{}, refusal
 	}
+	encryption := EncryptionPolicy{Level: q.Encryption, ZeroTrust: q.ZeroTrust}
+	if refusal := group.CheckChange(group.Policy{}, group.Policy(encryption)); refusal != nil {
+		return wire.Meeting{}, refusal
+	}
 	find := s.cfg.Directory.Create
 	if q.Personal {
 		find = s.personal
@@ -333,6 +352,11 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	if q.Lobby && !q.Personal { // whose door is as it was left
 		if err := s.cfg.Directory.SetDoor(ctx, room, Door{Door: wire.Door{Lobby: true}}); err != nil {
 			return wire.Meeting{}, s.public(err, "create a room")
+		}
+	}
+	if q.Encryption != "" {
+		if err := (Encryption{s}).SetPolicy(ctx, room, encryption); err != nil {
+			return wire.Meeting{}, s.public(err, "set the encryption policy")
 		}
 	}
 	host, err := s.cfg.Auth.IssueHost(ctx, room, until)

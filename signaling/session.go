@@ -108,9 +108,17 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	}
 	sess := newSession(room, p, name, r.Client, l.remote)
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
-	if refusal := sess.reserve(); refusal != nil {
+	terms.e2ee = r.E2EE == wire.E2EEVersion
+	cause := wire.FallbackClient
+	if terms.e2ee {
+		cause = ""
+	}
+	if refusal := sess.reserve(cause); refusal != nil {
 		s.exit(room)
 		return refusal
+	}
+	if !terms.e2ee {
+		room.encryption.awaitPlaintext(ctx)
 	}
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
@@ -172,6 +180,7 @@ type terms struct {
 	pass   string
 	ice    []wire.ICEServer
 	data   bool // may have data channels
+	e2ee   bool // supports end-to-end encryption
 }
 
 func (s *Service) terms(ctx context.Context, p Principal) (t terms, refusal *wire.Error) {
@@ -193,11 +202,17 @@ func wrongVersion() *wire.Error {
 	return refuse(wire.UnsupportedVersion, "this server supports only protocol version 1", "reload the page or update the client")
 }
 
-// reserve holds a seat while the media side is asked.
-func (sess *Session) reserve() *wire.Error {
+// reserve counts the session as a member of the room while the SFU is asked. A session that needs
+// plaintext names the kind of fallback that it causes.
+func (sess *Session) reserve(cause wire.FallbackKind) *wire.Error {
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if cause != "" { // first, so that no client waits in the lobby only to be refused
+		if refusal := r.encryption.group.CheckCause(cause); refusal != nil {
+			return refusal
+		}
+	}
 	if refusal := r.admission.checkEntry(sess.principal); refusal != nil {
 		return refusal
 	}
@@ -207,6 +222,9 @@ func (sess *Session) reserve() *wire.Error {
 		}
 	}
 	r.members[sess.participant] = sess
+	if cause != "" {
+		return r.encryption.addCause(string(sess.participant), wire.FallbackCause{Kind: cause, Name: sess.name})
+	}
 	return nil
 }
 
@@ -226,6 +244,10 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
+		Encryption: r.encryption.group.State(),
+	}
+	if t.e2ee {
+		r.encryption.join(sess)
 	}
 	if sess.principal.Role == wire.RoleHost {
 		ok.Knocks = r.lobby.queue.Knockers()
@@ -312,6 +334,7 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 	l.replay(frames)
 	if old == nil {
 		sess.report(&wire.Updated{Participant: sess.describe()})
+		r.encryption.setConnected(sess, true)
 	}
 	return old, len(frames), nil
 }
@@ -330,6 +353,7 @@ func (sess *Session) detach(l *Link) {
 	sess.expiry = time.AfterFunc(sess.svc.cfg.ResumeWindow, func() {
 		sess.end(ending{reason: wire.LeftExpired, absence: this})
 	})
+	r.encryption.setConnected(sess, false)
 	sess.report(&wire.Updated{Participant: sess.describe()})
 }
 

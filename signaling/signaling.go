@@ -135,17 +135,18 @@ type ICEServers interface {
 
 // Config is what a Service is made of. Fields left zero get the default in brackets; Media, Auth and Directory must be set.
 type Config struct {
-	Media     Media
-	Auth      Authenticator
-	Policy    Policy // OpenHouse
-	Directory Directory
-	ICE       ICEServers // none
-	Recorder  Recorder   // nobody records
-	Streams   Streams    // NoStreams
-	Passes    Passes     // Auth, if it vouches for passes too; NoPasses
-	Addresses Addresses  // Directory, if it knows them too; NoAddresses
-	Accounts  Accounts   // NoAccounts
-	Witness   Witness    // nobody
+	Media              Media
+	Auth               Authenticator
+	Policy             Policy // OpenHouse
+	Directory          Directory
+	ICE                ICEServers         // none
+	Recorder           Recorder           // nobody records
+	Streams            Streams            // NoStreams
+	Passes             Passes             // Auth, if it vouches for passes too; NoPasses
+	Addresses          Addresses          // Directory, if it knows them too; NoAddresses
+	Accounts           Accounts           // NoAccounts
+	EncryptionPolicies EncryptionPolicies // Directory, if it stores them too; otherwise in memory
+	Witness            Witness            // nobody
 
 	ResumeWindow time.Duration // how long a seat is kept without a connection [30 s]
 	JoinTimeout  time.Duration // how long a connection may take to join or resume [15 s]
@@ -187,6 +188,12 @@ func (c *Config) defaults() error {
 		var is bool
 		if c.Addresses, is = c.Directory.(Addresses); !is {
 			c.Addresses = NoAddresses{}
+		}
+	}
+	if c.EncryptionPolicies == nil {
+		var is bool
+		if c.EncryptionPolicies, is = c.Directory.(EncryptionPolicies); !is {
+			c.EncryptionPolicies = NewRooms(nil, nil)
 		}
 	}
 	if c.Accounts == nil {

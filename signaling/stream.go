@@ -137,10 +137,11 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, refusal
 	}
 	sess := newDirectSession(room, p, name, &r)
-	if refusal := sess.reserve(); refusal != nil {
+	if refusal := sess.reserve(wire.FallbackWHIP); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
 	}
+	room.encryption.awaitPlaintext(ctx)
 	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: sess.participant, Label: name, Offer: r.Offer, Sources: sources(r.Offer.Sections, r.Screen),
 	})

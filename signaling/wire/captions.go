@@ -13,6 +13,8 @@ type Caption struct {
 	Text string `json:"text" limit:"2048 bytes"`
 	// Whether this is the last text of the passage.
 	Final bool `json:"final,omitempty"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty" limit:"8192 bytes"`
 }
 
 // CaptionOK confirms the request.
@@ -39,6 +41,8 @@ type CaptionLine struct {
 	Text    string `json:"text"`
 	// Whether this is the last text of the passage.
 	Final bool `json:"final"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty"`
 }
 
 // Kind implements Request.

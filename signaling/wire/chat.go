@@ -6,6 +6,8 @@ type Chat struct {
 	Text string `json:"text" limit:"2048 bytes"`
 	// Send to the main room and all breakout rooms. Hosts only.
 	Everywhere bool `json:"everywhere,omitempty"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty" limit:"8192 bytes"`
 }
 
 // ChatOK confirms that the message was sent. The sender also receives the chat event, with the same
@@ -23,6 +25,8 @@ type ChatEdit struct {
 	Line string `json:"line" limit:"64 bytes"`
 	// The new text; same rules as in chat.
 	Text string `json:"text" limit:"2048 bytes"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty" limit:"8192 bytes"`
 }
 
 // ChatEditOK confirms the request.
@@ -64,6 +68,8 @@ type ChatLine struct {
 	Edited int64 `json:"edited,omitempty"`
 	// Whether the message is visible in the main room and all breakout rooms.
 	Everywhere bool `json:"everywhere,omitempty"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty"`
 }
 
 // ChatEdited reports that a message was edited.
@@ -73,6 +79,8 @@ type ChatEdited struct {
 	Text string `json:"text"`
 	// Server time in Unix milliseconds.
 	Edited int64 `json:"edited"`
+	// The end-to-end encrypted message, in base64url; text is then empty.
+	Sealed string `json:"sealed,omitempty"`
 }
 
 // ChatDeleted reports that a message was deleted.

@@ -9,6 +9,10 @@ type MeetingRequest struct {
 	// Keep the host token valid until at least this time, in Unix milliseconds. The default is 30
 	// days.
 	Until int64 `json:"until,omitempty"`
+	// Encryption policy of the room; omitted, the server's default.
+	Encryption EncryptionPolicy `json:"encryption,omitempty"`
+	// Refuse connectors. Only with the policy required.
+	ZeroTrust bool `json:"zeroTrust,omitempty"`
 }
 
 // Meeting is the response to POST /api/v1/meetings.

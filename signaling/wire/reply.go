@@ -40,6 +40,8 @@ type JoinOK struct {
 	Metadata string `json:"metadata,omitempty"`
 	// The clients in the lobby. Empty unless the client is a host.
 	Knocks []Knocker `json:"knocks"`
+	// State of end-to-end encryption.
+	Encryption EncryptionState `json:"encryption"`
 }
 
 // ResumeOK confirms a resume. All events after the request's lastSeq follow.

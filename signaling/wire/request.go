@@ -19,6 +19,9 @@ type Join struct {
 	Data bool `json:"data,omitempty"`
 	// Client software and version, such as "web/1", for diagnostics.
 	Client string `json:"client,omitempty" limit:"64 characters"`
+	// Version of end-to-end encryption that the client supports: 1. Omitted, the meeting falls back to
+	// hop-by-hop encryption or refuses the client.
+	E2EE int `json:"e2ee,omitempty"`
 }
 
 // Resume continues a session on a new connection, within resumeWindowMs of the disconnect. If the

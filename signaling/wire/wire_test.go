@@ -291,8 +291,8 @@ func TestDocumentation(t *testing.T) {
 		"ICEServer": &wire.ICEServer{}, "OfferSection": &wire.OfferSection{}, "Slot": &wire.Slot{}, "OwnTrack": &wire.OwnTrack{},
 		"TrackView": &wire.TrackView{}, "TrackQuality": &wire.TrackQuality{}, "RecordingState": &wire.RecordingState{}, "Door": &wire.Door{}, "Knocker": &wire.Knocker{}, "ChatLine": &wire.ChatLine{},
 		"BreakoutPlan": &wire.BreakoutPlan{}, "BreakoutState": &wire.BreakoutState{}, "Breakout": &wire.Breakout{},
-		"BreakoutMember": &wire.BreakoutMember{},
-		"Error":          &wire.Error{},
+		"BreakoutMember": &wire.BreakoutMember{}, "EncryptionState": &wire.EncryptionState{}, "FallbackCause": &wire.FallbackCause{},
+		"Error": &wire.Error{},
 	} {
 		check("Type "+name, v)
 	}

@@ -57,6 +57,11 @@ export interface JoinRequest {
   data?: boolean;
   /** Client software and version, such as "web/1", for diagnostics. At most 64 characters. */
   client?: string;
+  /**
+   * Version of end-to-end encryption that the client supports: 1. Omitted, the meeting falls back to hop-by-hop
+   * encryption or refuses the client.
+   */
+  e2ee?: number;
 }
 
 /** Publication is one track that a client wants to send. */
@@ -316,6 +321,8 @@ export interface ChatRequest {
   text: string;
   /** Send to the main room and all breakout rooms. Hosts only. */
   everywhere?: boolean;
+  /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
+  sealed?: string;
 }
 
 /** ChatEditRequest replaces the text of one of the client's own messages. */
@@ -325,6 +332,8 @@ export interface ChatEditRequest {
   line: string;
   /** The new text; same rules as in chat. At most 2048 bytes. */
   text: string;
+  /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
+  sealed?: string;
 }
 
 /** ChatDeleteRequest deletes one of the client's own messages. Hosts may delete any message. */
@@ -376,6 +385,8 @@ export interface CaptionRequest {
   text: string;
   /** Whether this is the last text of the passage. */
   final?: boolean;
+  /** The end-to-end encrypted message, in base64url; text is then empty. At most 8192 bytes. */
+  sealed?: string;
 }
 
 /** CaptionsRequest turns the delivery of captions on or off. */
@@ -403,6 +414,63 @@ export interface PingRequest {
   type: "ping";
   /** The seq of the last event that the client received. The server may discard events up to it. */
   lastSeq?: number;
+}
+
+/**
+ * SetEncryptionRequest sets the encryption policy of the room; for hosts. Neither required nor zeroTrust can be taken
+ * back.
+ */
+export interface SetEncryptionRequest {
+  type: "encryption";
+  policy: EncryptionPolicy;
+  /** Refuse connectors. Only with the policy required. */
+  zeroTrust?: boolean;
+}
+
+/** EncryptionPolicy says whether the meetings of a room are end-to-end encrypted. */
+export type EncryptionPolicy =
+  | "off"
+  | "preferred"
+  | "required";
+
+/** E2EEKeyRequest asks to be added to the MLS group, after join and after each e2eeReset. */
+export interface E2EEKeyRequest {
+  type: "e2ee.key";
+  /** An MLSMessage with a KeyPackage, in base64url. At most 8192 bytes. */
+  keyPackage: string;
+}
+
+/**
+ * E2EECommitRequest answers a task. Values that exceed one frame are sent in several requests, whose strings the node
+ * concatenates field by field, up to 1 MiB in all.
+ */
+export interface E2EECommitRequest {
+  type: "e2ee.commit";
+  /** Number of the task. */
+  task: number;
+  /** An MLSMessage with the commit, in base64url. At most 65536 bytes. */
+  commit?: string;
+  /** An MLSMessage with the Welcome, in base64url, if the commit adds a member. At most 65536 bytes. */
+  welcome?: string;
+  /** The chat keys of earlier epochs, encrypted for the new members, in base64url. At most 65536 bytes. */
+  chatKeys?: string;
+  /** Participants of the task's add that the commit leaves out. At most 32 items. */
+  refused?: string[];
+  /** Another part follows. */
+  more?: boolean;
+}
+
+/** E2EEReadyRequest acknowledges a step of the encryption state. */
+export interface E2EEReadyRequest {
+  type: "e2ee.ready";
+  step: number;
+}
+
+/** E2EEResetRequest reports that the client cannot process a commit or Welcome. The event e2eeReset follows. */
+export interface E2EEResetRequest {
+  type: "e2ee.reset";
+  /** Epoch of that message. */
+  epoch: number;
 }
 
 // Replies, sent by the server with the id of their request in re.
@@ -449,6 +517,8 @@ export interface JoinOK {
   metadata?: string;
   /** The clients in the lobby. Empty unless the client is a host. */
   knocks: Knocker[];
+  /** State of end-to-end encryption. */
+  encryption: EncryptionState;
 }
 
 /** Role determines a participant's permissions. */
@@ -550,6 +620,20 @@ export interface Knocker {
   since: number;
 }
 
+/** EncryptionState is the state of end-to-end encryption in a meeting. */
+export interface EncryptionState {
+  policy: EncryptionPolicy;
+  /** No connector may be a member. Only with the policy required. */
+  zeroTrust?: boolean;
+  /** Number of this step, for e2ee.ready. */
+  step: number;
+  phase: EncryptionPhase;
+  /** Epoch that senders use once the phase is execute; 0 before there is a group. */
+  epoch: number;
+  /** Why senders send plaintext once the phase is execute, at most 16 causes; empty if they encrypt. */
+  fallback: FallbackCause[];
+}
+
 /** Track is a published audio or video track. */
 export interface Track {
   id: string;
@@ -584,6 +668,18 @@ export interface Breakout {
   members: BreakoutMember[];
 }
 
+/** EncryptionPhase is a step of a change of keys, or of a change between ciphertext and plaintext. */
+export type EncryptionPhase =
+  | "prepare"
+  | "execute";
+
+/** FallbackCause is one reason why a meeting is encrypted hop by hop only. */
+export interface FallbackCause {
+  kind: FallbackKind;
+  /** Name of the participant, where the cause is one. */
+  name?: string;
+}
+
 /** Kind is the kind of media. */
 export type Kind =
   | "audio"
@@ -595,6 +691,14 @@ export interface BreakoutMember {
   participant: string;
   name: string;
 }
+
+/** FallbackKind is the kind of thing that keeps a meeting from being end-to-end encrypted. */
+export type FallbackKind =
+  | "policy"
+  | "client"
+  | "whip"
+  | "whep"
+  | "recording";
 
 /** ResumeOK confirms a resume. All events after the request's lastSeq follow. */
 export interface ResumeOK {
@@ -747,6 +851,8 @@ export interface ChatLine {
   edited?: number;
   /** Whether the message is visible in the main room and all breakout rooms. */
   everywhere?: boolean;
+  /** The end-to-end encrypted message, in base64url; text is then empty. */
+  sealed?: string;
 }
 
 /** HandOK confirms the request. */
@@ -827,6 +933,31 @@ export type Code =
   | "lobby"
   | "room_locked"
   | "misdirected";
+
+/** SetEncryptionOK confirms the policy. */
+export interface SetEncryptionOK {
+  type: "encryption.ok";
+}
+
+/** E2EEKeyOK confirms that the KeyPackage is stored. */
+export interface E2EEKeyOK {
+  type: "e2ee.key.ok";
+}
+
+/** E2EECommitOK confirms a part, or that the commit was accepted. */
+export interface E2EECommitOK {
+  type: "e2ee.commit.ok";
+}
+
+/** E2EEReadyOK confirms the acknowledgement. */
+export interface E2EEReadyOK {
+  type: "e2ee.ready.ok";
+}
+
+/** E2EEResetOK confirms the report. */
+export interface E2EEResetOK {
+  type: "e2ee.reset.ok";
+}
 
 // Events, sent by the server with a seq that grows by one.
 
@@ -1040,6 +1171,8 @@ export interface ChatLineEvent {
   edited?: number;
   /** Whether the message is visible in the main room and all breakout rooms. */
   everywhere?: boolean;
+  /** The end-to-end encrypted message, in base64url; text is then empty. */
+  sealed?: string;
 }
 
 /** RemovedEvent reports that the client was removed from the meeting. The WebSocket then closes with code 4003. */
@@ -1124,6 +1257,8 @@ export interface ChatEditedEvent {
   text: string;
   /** Server time in Unix milliseconds. */
   edited: number;
+  /** The end-to-end encrypted message, in base64url; text is then empty. */
+  sealed?: string;
 }
 
 /** ChatDeletedEvent reports that a message was deleted. */
@@ -1164,6 +1299,8 @@ export interface CaptionLineEvent {
   text: string;
   /** Whether this is the last text of the passage. */
   final: boolean;
+  /** The end-to-end encrypted message, in base64url; text is then empty. */
+  sealed?: string;
 }
 
 /** BreakoutsEvent reports the current breakout rooms. */
@@ -1185,6 +1322,63 @@ export interface MovedEvent {
   roster: Participant[];
 }
 
+/** EncryptionChangedEvent carries a new state of end-to-end encryption to the clients that support it. */
+export interface EncryptionChangedEvent {
+  type: "encryption";
+  encryption: EncryptionState;
+}
+
+/** E2EETaskEvent asks the client to make the next commit. */
+export interface E2EETaskEvent {
+  type: "e2eeTask";
+  /** Number of the task, for e2ee.commit. */
+  task: number;
+  /** Epoch that the commit starts. */
+  epoch: number;
+  /** There is no group: create one first. */
+  create?: boolean;
+  /** Participants whose leaves are to be removed. */
+  remove: string[];
+  add: E2EEAdd[];
+}
+
+/** E2EEAdd is a participant that a commit is to add. */
+export interface E2EEAdd {
+  participant: string;
+  /** As sent in e2ee.key. */
+  keyPackage: string;
+}
+
+/** E2EECommittedEvent carries an accepted commit to the members, its author included. */
+export interface E2EECommittedEvent {
+  type: "e2eeCommit";
+  /** Epoch that the commit starts. */
+  epoch: number;
+  commit: string;
+}
+
+/** E2EEWelcomeEvent makes the client a member of the group. */
+export interface E2EEWelcomeEvent {
+  type: "e2eeWelcome";
+  /** The client's first epoch. */
+  epoch: number;
+  welcome: string;
+  chatKeys: string;
+}
+
+/** E2EEExcludedEvent says that the client is not in the group and must send a new KeyPackage. */
+export interface E2EEExcludedEvent {
+  type: "e2eeReset";
+  reason: ResetReason;
+}
+
+/** ResetReason says why a client is out of the MLS group. */
+export type ResetReason =
+  | "requested"
+  | "restart"
+  | "policy"
+  | "refused";
+
 // Bodies of the HTTP calls.
 
 /** MeetingRequest is the body of POST /api/v1/meetings. */
@@ -1195,6 +1389,10 @@ export interface MeetingRequest {
   personal?: boolean;
   /** Keep the host token valid until at least this time, in Unix milliseconds. The default is 30 days. */
   until?: number;
+  /** Encryption policy of the room; omitted, the server's default. */
+  encryption?: EncryptionPolicy;
+  /** Refuse connectors. Only with the policy required. */
+  zeroTrust?: boolean;
 }
 
 /** Meeting is the response to POST /api/v1/meetings. */
@@ -1311,7 +1509,12 @@ export type ClientRequest =
   | CaptionsRequest
   | RestartRequest
   | LeaveRequest
-  | PingRequest;
+  | PingRequest
+  | SetEncryptionRequest
+  | E2EEKeyRequest
+  | E2EECommitRequest
+  | E2EEReadyRequest
+  | E2EEResetRequest;
 
 /** Every reply. */
 export type ServerReply =
@@ -1347,7 +1550,12 @@ export type ServerReply =
   | RestartOK
   | LeaveOK
   | PingOK
-  | Failure;
+  | Failure
+  | SetEncryptionOK
+  | E2EEKeyOK
+  | E2EECommitOK
+  | E2EEReadyOK
+  | E2EEResetOK;
 
 /** Every event. */
 export type ServerEvent =
@@ -1380,7 +1588,12 @@ export type ServerEvent =
   | RoleChangedEvent
   | CaptionLineEvent
   | BreakoutsEvent
-  | MovedEvent;
+  | MovedEvent
+  | EncryptionChangedEvent
+  | E2EETaskEvent
+  | E2EECommittedEvent
+  | E2EEWelcomeEvent
+  | E2EEExcludedEvent;
 
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & { id: number };
@@ -1421,4 +1634,9 @@ export interface ReplyTo {
   "restart": RestartOK;
   "leave": LeaveOK;
   "ping": PingOK;
+  "encryption": SetEncryptionOK;
+  "e2ee.key": E2EEKeyOK;
+  "e2ee.commit": E2EECommitOK;
+  "e2ee.ready": E2EEReadyOK;
+  "e2ee.reset": E2EEResetOK;
 }

@@ -36,6 +36,8 @@ type Message struct {
 
 func (m *Message) visibleIn(breakout string) bool { return m.Everywhere || m.Breakout == breakout }
 
+func (m *Message) size() int { return len(m.Text) + len(m.Sealed) }
+
 // Editor is a participant who edits or deletes a message.
 type Editor struct {
 	Author    string
@@ -58,21 +60,21 @@ func (l *Log) Append(m Message, now time.Time) Message {
 	l.lastID = max(l.lastID+1, m.At)
 	m.ID = "c" + strconv.FormatInt(l.lastID, 10)
 	l.messages = append(l.messages, m)
-	l.textBytes += len(m.Text)
+	l.textBytes += m.size()
 	l.trim()
 	return m
 }
 
-// Edit replaces the text of a message and returns the result. Only its author may edit a message.
-func (l *Log) Edit(id, text string, by Editor, now time.Time) (Message, error) {
+// Edit replaces the text or ciphertext of a message and returns the result. Only its author may edit a message.
+func (l *Log) Edit(id, text, sealed string, by Editor, now time.Time) (Message, error) {
 	by.Moderator = false
 	i, err := l.findEditable(id, by)
 	if err != nil {
 		return Message{}, err
 	}
 	m := l.messages[i]
-	l.textBytes += len(text) - len(m.Text)
-	m.Text, m.Edited = text, now.UnixMilli()
+	l.textBytes += len(text) + len(sealed) - m.size()
+	m.Text, m.Sealed, m.Edited = text, sealed, now.UnixMilli()
 	l.messages[i] = m
 	l.trim()
 	return m, nil
@@ -128,7 +130,7 @@ func (l *Log) trim() {
 }
 
 func (l *Log) removeAt(i int) {
-	l.textBytes -= len(l.messages[i].Text)
+	l.textBytes -= l.messages[i].size()
 	l.messages = slices.Delete(l.messages, i, i+1)
 }
 

@@ -51,7 +51,7 @@ func TestEditAndDeletePermissions(t *testing.T) {
 		var l Log
 		id := l.Append(message("old", "", "text"), now).ID
 		l.ReplaceAuthor("old", "ann")
-		if _, err := l.Edit(id, "new", c.by, now); !errors.Is(err, c.edit) || (err == nil) != (history(&l, "") == id+"=new") {
+		if _, err := l.Edit(id, "new", "", c.by, now); !errors.Is(err, c.edit) || (err == nil) != (history(&l, "") == id+"=new") {
 			t.Errorf("%s: Edit = %v, want %v; history %q", name, err, c.edit, history(&l, ""))
 		}
 		if _, err := l.Delete(id, c.by); !errors.Is(err, c.delete) || (err == nil) != (history(&l, "") == "") {
@@ -67,7 +67,7 @@ func TestEditCountsTowardsMaxBytes(t *testing.T) {
 	if lines, truncated := l.History(""); len(lines) != 2 || truncated {
 		t.Fatalf("at the limit: %d messages, truncated %v", len(lines), truncated)
 	}
-	if _, err := l.Edit(id, "yy", Editor{Author: "ann"}, now); err != nil {
+	if _, err := l.Edit(id, "yy", "", Editor{Author: "ann"}, now); err != nil {
 		t.Fatal(err)
 	}
 	if lines, truncated := l.History(""); len(lines) != 1 || lines[0].ID != id || !truncated {

@@ -1,0 +1,192 @@
+package signaling
+
+import (
+	"context"
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/internal/group"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	// recordingCause is the key of the fallback that a recording causes. Other keys are participant IDs.
+	recordingCause = "recording"
+	// plaintextWait bounds awaitPlaintext. It exceeds the time in which a group falls back.
+	plaintextWait = 6 * time.Second
+)
+
+// roomEncryption connects the MLS delivery service of one room to its sessions and to the clock.
+// Unless a method takes the room's lock itself, the caller holds it.
+type roomEncryption struct {
+	room     *room
+	updating chan struct{} // semaphore: one policy change at a time
+
+	// Guarded by the room's lock.
+	group   *group.Group        // nil until the policy is loaded, which precedes any session
+	capable map[string]*Session // those that support end-to-end encryption, by participant
+	timer   *time.Timer         // for the group's deadline; nil if it has none
+	changed chan struct{}       // closed at the group's next change; nil if nothing waits for it
+}
+
+// Send implements group.Outbox.
+func (e *roomEncryption) Send(event wire.Event, participants ...string) {
+	if body, ok := e.room.encode(event); ok {
+		for _, id := range participants {
+			e.capable[id].enqueueEvent(body, true)
+		}
+	}
+}
+
+// Count implements group.Outbox.
+func (e *roomEncryption) Count(o group.Occurrence) { e.room.svc.counters.e2ee[o].Add(1) }
+
+// schedule follows every call that changes the group.
+func (e *roomEncryption) schedule() {
+	if e.changed != nil {
+		close(e.changed)
+		e.changed = nil
+	}
+	if e.timer != nil {
+		e.timer.Stop()
+		e.timer = nil
+	}
+	if at := e.group.Deadline(); !at.IsZero() && len(e.capable) > 0 {
+		e.timer = time.AfterFunc(time.Until(at), func() {
+			e.room.mu.Lock()
+			defer e.room.mu.Unlock()
+			e.group.Advance(time.Now())
+			e.schedule()
+		})
+	}
+}
+
+func (e *roomEncryption) join(sess *Session) {
+	e.capable[string(sess.participant)] = sess
+	e.group.Join(string(sess.participant))
+}
+
+// leave removes a session from the group, or withdraws the fallback that it caused.
+func (e *roomEncryption) leave(sess *Session) {
+	id := string(sess.participant)
+	if e.capable[id] == nil {
+		e.group.RemoveCause(id, time.Now())
+	} else {
+		e.group.Leave(id, time.Now())
+		delete(e.capable, id)
+	}
+	e.schedule()
+}
+
+func (e *roomEncryption) setConnected(sess *Session, connected bool) {
+	e.group.SetConnected(string(sess.participant), connected, time.Now())
+	e.schedule()
+}
+
+func (e *roomEncryption) addCause(key string, c wire.FallbackCause) *wire.Error {
+	defer e.schedule()
+	return e.group.AddCause(key, c, time.Now())
+}
+
+// awaitPlaintext returns when the node forwards no more ciphertext, which a receiver without keys
+// would decode as noise. The caller has added a cause. It takes the room's lock.
+func (e *roomEncryption) awaitPlaintext(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, plaintextWait)
+	defer cancel()
+	for ctx.Err() == nil {
+		e.room.mu.Lock()
+		at, plaintext := e.group.PlaintextAt()
+		if !plaintext && e.changed == nil {
+			e.changed = make(chan struct{})
+		}
+		changed := e.changed
+		e.room.mu.Unlock()
+		if plaintext {
+			select {
+			case <-time.After(time.Until(at)):
+			case <-ctx.Done():
+			}
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// startRecording calls start once the meeting has fallen back to plaintext. It takes the room's lock.
+func (e *roomEncryption) startRecording(ctx context.Context, start func() error) error {
+	r := e.room
+	r.mu.Lock()
+	refusal := e.addCause(recordingCause, wire.FallbackCause{Kind: wire.FallbackRecording})
+	r.mu.Unlock()
+	if refusal != nil {
+		return refusal
+	}
+	e.awaitPlaintext(ctx)
+	err := start()
+	if err != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		e.setRecording(r.recording.Active)
+	}
+	return err
+}
+
+// setRecording makes the fallback follow the state of the recording.
+func (e *roomEncryption) setRecording(active bool) {
+	switch {
+	case e.group == nil:
+	case active:
+		// Refused only under the policy required, where the recorder gets ciphertext.
+		_ = e.addCause(recordingCause, wire.FallbackCause{Kind: wire.FallbackRecording})
+	default:
+		e.group.RemoveCause(recordingCause, time.Now())
+		e.schedule()
+	}
+}
+
+// handleGroupRequest passes an e2ee request to the group. It takes the room's lock.
+func (e *roomEncryption) handleGroupRequest(sess *Session, request wire.Request) (reply wire.Reply, refusal *wire.Error) {
+	e.room.mu.Lock()
+	defer e.room.mu.Unlock()
+	if sess.ended {
+		return nil, sessionGone()
+	}
+	defer e.schedule()
+	id, now := string(sess.participant), time.Now()
+	switch q := request.(type) {
+	case *wire.E2EEKey:
+		reply, refusal = &wire.E2EEKeyOK{}, e.group.OfferKeyPackage(id, q.KeyPackage, now)
+	case *wire.E2EECommit:
+		reply, refusal = &wire.E2EECommitOK{}, e.group.Commit(id, q, now)
+	case *wire.E2EEReady:
+		reply, refusal = &wire.E2EEReadyOK{}, e.group.Ready(id, q.Step, now)
+	case *wire.E2EEReset:
+		reply, refusal = &wire.E2EEResetOK{}, e.group.Reset(id, q.Epoch, now)
+	}
+	return reply, refusal
+}
+
+// validateMessage checks the text or ciphertext of a chat message or caption. It takes the room's lock.
+func (e *roomEncryption) validateMessage(sess *Session, text, sealed string) *wire.Error {
+	e.room.mu.Lock()
+	capable, required := e.capable[string(sess.participant)] != nil, e.group.Policy().Required()
+	e.room.mu.Unlock()
+	switch {
+	case sealed == "" && required:
+		return refuse(wire.Forbidden, "this meeting requires end-to-end encryption", "send the field sealed")
+	case sealed == "":
+		return validateText(text)
+	case text != "":
+		return refuse(wire.BadRequest, "field text must be empty when sealed is set", "")
+	case !capable:
+		return refuse(wire.Conflict, "the client did not declare e2ee in join", "")
+	}
+	return nil
+}
+
+// canRead reports whether a session is to get a message with that ciphertext, which may be empty.
+func (e *roomEncryption) canRead(sess *Session, sealed string) bool {
+	return sealed == "" || e.capable[string(sess.participant)] != nil
+}

@@ -1,0 +1,219 @@
+// Package group is the MLS delivery service of one meeting (docs/reference/e2ee-protocol.md).
+//
+// Create a Group with New, report participants with Join and Leave, pass it their requests, and
+// call Advance at Deadline. It guarantees that:
+//   - at most one commit is accepted per epoch, and epoch numbers never repeat;
+//   - no client delays the others for longer than a bounded time;
+//   - clients are told of a fallback to plaintext before any of them sends plaintext.
+//
+// It parses no MLS and holds no key. A Group is plain data without goroutines or a clock; its
+// caller serializes the calls.
+package group
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Outbox receives the effects of a Group. Its methods must not call back into the Group.
+type Outbox interface {
+	// Send queues an event for each of the participants.
+	Send(e wire.Event, participants ...string)
+	// Count records an occurrence for the metrics.
+	Count(Occurrence)
+}
+
+// Occurrence is something that the node counts.
+type Occurrence int
+
+// The occurrences.
+const (
+	CommitAccepted Occurrence = iota
+	CommitTimedOut
+	StepTimedOut
+	ResetReported
+	Restarted
+	FellBack
+
+	// Occurrences is the number of kinds.
+	Occurrences
+)
+
+// member is a participant whose client supports end-to-end encryption.
+type member struct {
+	id         string
+	keyPackage string // waiting to be added; empty otherwise
+	hasLeaf    bool
+	keyed      bool // it has been able to use the media
+	connected  bool
+	stalled    bool // missed a deadline and has sent nothing since
+	demerits   int  // commits of its making that others rejected, and Adds that it refused
+	refusals   int  // times that its current KeyPackage was refused
+	ackedStep  int64
+}
+
+// responsive reports whether the member is worth waiting for.
+func (m *member) responsive() bool { return m.connected && !m.stalled }
+
+// Group is the end-to-end encryption state of one meeting.
+type Group struct {
+	out      Outbox
+	policy   Policy
+	reserved Policy    // about to be applied; zero if none is
+	members  []*member // in the order of joining
+	causes   []cause
+
+	commits    sequencer
+	transition transition
+}
+
+// cause is a reason for plaintext, under the key that removes it.
+type cause struct {
+	key string
+	wire.FallbackCause
+}
+
+// maxCauses bounds the causes that are listed to clients.
+const maxCauses = 16
+
+// New returns the Group of a meeting without participants.
+func New(policy Policy, out Outbox) *Group {
+	g := &Group{out: out, policy: policy}
+	g.transition = transition{step: 1, phase: wire.PhaseExecute, settled: true, fallback: g.listCauses()}
+	return g
+}
+
+// Policy returns the policy in force.
+func (g *Group) Policy() Policy { return g.policy }
+
+// State returns the state that the clients were last told.
+func (g *Group) State() wire.EncryptionState {
+	t := &g.transition
+	return wire.EncryptionState{
+		Policy: g.policy.Level, ZeroTrust: g.policy.ZeroTrust,
+		Step: t.step, Phase: t.phase, Epoch: t.epoch, Fallback: t.fallback,
+	}
+}
+
+// Join adds a participant whose client supports end-to-end encryption. The caller gives it State.
+func (g *Group) Join(id string) {
+	_, plaintext := g.PlaintextAt()
+	g.members = append(g.members, &member{id: id, connected: true, keyed: plaintext, ackedStep: g.transition.step})
+}
+
+// Leave removes a participant. If it has a leaf, a new epoch is ordered at once.
+func (g *Group) Leave(id string, now time.Time) {
+	m := g.find(id)
+	if m == nil {
+		return
+	}
+	g.members = slices.DeleteFunc(g.members, func(other *member) bool { return other == m })
+	g.commits.dropLeaf(m)
+	g.Advance(now)
+}
+
+// SetConnected records whether a participant's signaling connection is up.
+func (g *Group) SetConnected(id string, connected bool, now time.Time) {
+	if m := g.find(id); m != nil {
+		m.connected = connected
+		g.Advance(now)
+	}
+}
+
+// AddCause makes the meeting fall back to plaintext until RemoveCause is called with the same key.
+// It fails if the policy rules plaintext out.
+func (g *Group) AddCause(key string, c wire.FallbackCause, now time.Time) *wire.Error {
+	if err := g.CheckCause(c.Kind); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(g.causes, func(c cause) bool { return c.key == key }) {
+		g.causes = append(g.causes, cause{key, c})
+	}
+	g.Advance(now)
+	return nil
+}
+
+// CheckCause returns the error that AddCause would return.
+func (g *Group) CheckCause(kind wire.FallbackKind) *wire.Error {
+	if !g.policy.Required() && !g.reserved.Required() {
+		return nil
+	}
+	hint := map[wire.FallbackKind]string{
+		wire.FallbackClient:    "use a current browser, or a client with end-to-end encryption enabled",
+		wire.FallbackWHIP:      "WHIP cannot encrypt end to end; publish to a room whose policy is preferred or off",
+		wire.FallbackWHEP:      "WHEP cannot decrypt end to end; broadcast a room whose policy is preferred or off",
+		wire.FallbackRecording: "the node cannot decrypt the media, so it cannot record it",
+	}[kind]
+	return &wire.Error{Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption", Hint: hint}
+}
+
+// RemoveCause withdraws a cause. Encryption returns when none is left.
+func (g *Group) RemoveCause(key string, now time.Time) {
+	g.causes = slices.DeleteFunc(g.causes, func(c cause) bool { return c.key == key })
+	g.Advance(now)
+}
+
+// Advance does what is due. It may be called at any time.
+func (g *Group) Advance(now time.Time) {
+	g.expireTasks(now)
+	g.advanceTransition(now)
+	g.orderCommit(now)
+}
+
+// Deadline returns when Advance is due next; the zero time if it is not.
+func (g *Group) Deadline() time.Time {
+	if !g.transition.settled {
+		return earliest(g.transition.deadline, g.commits.taskDeadline)
+	}
+	return g.commitDeadline()
+}
+
+func (g *Group) find(id string) *member {
+	for _, m := range g.members {
+		if m.id == id {
+			return m
+		}
+	}
+	return nil
+}
+
+// sender returns the member that a request came from, which is thereby no longer stalled.
+func (g *Group) sender(id string) (*member, *wire.Error) {
+	m := g.find(id)
+	if m == nil {
+		return nil, &wire.Error{Code: wire.Conflict, Message: "the client did not declare e2ee in join"}
+	}
+	m.stalled = false
+	return m, nil
+}
+
+func (g *Group) selectIDs(keep func(*member) bool) []string {
+	var ids []string
+	for _, m := range g.members {
+		if keep(m) {
+			ids = append(ids, m.id)
+		}
+	}
+	return ids
+}
+
+func (g *Group) listCauses() []wire.FallbackCause {
+	if g.policy.Level == wire.EncryptionOff {
+		return []wire.FallbackCause{{Kind: wire.FallbackPolicy}}
+	}
+	var list []wire.FallbackCause
+	for _, c := range g.causes[:min(len(g.causes), maxCauses)] {
+		list = append(list, c.FallbackCause)
+	}
+	return list
+}
+
+// earliest returns the earlier of two times, of which a zero one does not count.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
