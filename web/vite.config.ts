@@ -1,8 +1,10 @@
 import { defineConfig } from 'vitest/config';
+import { fixTsMls } from './vite.ts-mls.ts';
 
 // The build is committed and compared byte for byte by `make test`, so nothing
 // in it may depend on the clock, the host or the folder it is built in.
 export default defineConfig({
+  plugins: [fixTsMls()],
   base: '/',
   appType: 'spa',
   build: {
@@ -34,5 +36,9 @@ export default defineConfig({
       '/ws': { target: 'wss://localhost:8443', secure: false, ws: true },
     },
   },
-  test: { include: ['src/**/*.test.ts', 'sdk/src/**/*.test.ts'], environment: 'node', testTimeout: 30_000 },
+  optimizeDeps: { exclude: ['ts-mls'] }, // so that the plugin sees it
+  test: {
+    include: ['src/**/*.test.ts', 'sdk/src/**/*.test.ts'], environment: 'node', testTimeout: 30_000,
+    server: { deps: { inline: ['ts-mls'] } },
+  },
 });

@@ -1,10 +1,12 @@
 import { defineConfig } from 'vite';
+import { fixTsMls } from './vite.ts-mls.ts';
 
 // The SDK as one module without dependencies. Served below /sdk/v1: what breaks
 // those who use it is a new number. Same sources, same bytes, as for the page.
 export default defineConfig({
   // A page cannot load a worker from another origin, so the frame worker is inlined as a blob.
   resolve: { alias: [{ find: /\/sframe\/worker\?worker$/, replacement: '/sframe/worker?worker&inline' }] },
+  plugins: [fixTsMls()],
   build: {
     outDir: 'dist/sdk',
     emptyOutDir: true,

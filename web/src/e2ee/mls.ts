@@ -1,0 +1,52 @@
+// The interface to an MLS implementation (RFC 9420): what a member of a meeting needs, and nothing
+// of Sotto's own protocol. Messages are encoded MLSMessages.
+
+import type { Bytes } from '../account/bytes';
+
+/** The public identity in a leaf or KeyPackage. */
+export interface LeafIdentity {
+  /** The identity of the basic credential. */
+  readonly credential: Uint8Array;
+  readonly signatureKey: Uint8Array;
+}
+
+export interface Leaf extends LeafIdentity {
+  readonly index: number;
+}
+
+/** A commit that its author has not applied. */
+export interface PendingCommit {
+  readonly commit: Bytes;
+  readonly welcome: Bytes | null;
+  readonly next: MlsEpoch;
+}
+
+/** One epoch of a group. It never changes: operations return the next epoch. */
+export interface MlsEpoch {
+  readonly groupId: Uint8Array;
+  readonly epoch: number;
+  readonly ownLeaf: number;
+  readonly leaves: readonly Leaf[];
+  readonly authenticator: Uint8Array;
+  exportSecret(label: string, context: Uint8Array, length: number): Promise<Bytes>;
+  /** Rejects if a proposal is invalid. */
+  commit(removeLeaves: readonly number[], keyPackages: readonly Uint8Array[]): Promise<PendingCommit>;
+  /** Rejects a commit that is invalid, removes this member, or does anything but add and remove. */
+  process(commit: Uint8Array): Promise<MlsEpoch>;
+  /** Zeroizes the secrets of this epoch. */
+  erase(): void;
+}
+
+/** The private keys of a KeyPackage. They enter one group, by creating it or by a Welcome. */
+export interface Applicant {
+  readonly keyPackage: Bytes;
+  createGroup(groupId: Uint8Array): Promise<MlsEpoch>;
+  join(welcome: Uint8Array): Promise<MlsEpoch>;
+}
+
+export interface Mls {
+  /** Generates keys and a KeyPackage. The credential may depend on the new signature key. */
+  newApplicant(credential: (signatureKey: Uint8Array) => Promise<Uint8Array>): Promise<Applicant>;
+  /** Rejects a KeyPackage that is malformed, wrongly signed, or has an unusable key. */
+  inspect(keyPackage: Uint8Array): Promise<LeafIdentity>;
+}

@@ -1,0 +1,51 @@
+// MLS cipher suite 1 for ts-mls, on WebCrypto alone. The library's own providers would pull every
+// other suite into the bundle.
+
+import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
+import type { CiphersuiteImpl, Signature } from 'ts-mls';
+import { makeHashImpl } from 'ts-mls/crypto/implementation/default/makeHashImpl.js';
+import { makeKdfImpl } from 'ts-mls/crypto/implementation/default/makeKdfImpl.js';
+import { defaultRng } from 'ts-mls/crypto/implementation/default/rng.js';
+import { makeGenericHpke } from 'ts-mls/crypto/implementation/hpke.js';
+
+export const suiteName = 'MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519';
+
+const buffer = (bytes: Uint8Array) => bytes as Uint8Array<ArrayBuffer>;
+
+const ed25519: Signature = {
+  async keygen() {
+    const { publicKey, privateKey } = await crypto.subtle.generateKey('Ed25519', true, ['sign', 'verify']) as CryptoKeyPair;
+    return {
+      publicKey: new Uint8Array(await crypto.subtle.exportKey('raw', publicKey)),
+      signKey: new Uint8Array(await crypto.subtle.exportKey('pkcs8', privateKey)),
+    };
+  },
+  async sign(signKey, message) {
+    const key = await crypto.subtle.importKey('pkcs8', buffer(signKey), 'Ed25519', false, ['sign']);
+    return new Uint8Array(await crypto.subtle.sign('Ed25519', key, buffer(message)));
+  },
+  async verify(publicKey, message, signature) {
+    const key = await crypto.subtle.importKey('raw', buffer(publicKey), 'Ed25519', false, ['verify']);
+    return crypto.subtle.verify('Ed25519', key, buffer(signature), buffer(message));
+  },
+};
+
+const aesGcm = (operation: 'encrypt' | 'decrypt') => async (key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, data: Uint8Array) => {
+  const imported = await crypto.subtle.importKey('raw', buffer(key), 'AES-GCM', false, [operation]);
+  const parameters = { name: 'AES-GCM', iv: buffer(nonce), additionalData: buffer(aad) };
+  return new Uint8Array(await crypto.subtle[operation](parameters, imported, buffer(data)));
+};
+
+export const aead = { encrypt: aesGcm('encrypt'), decrypt: aesGcm('decrypt') };
+
+export async function loadSuite(): Promise<CiphersuiteImpl> {
+  const hpke = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes128Gcm() });
+  return {
+    name: suiteName,
+    kdf: makeKdfImpl(new HkdfSha256()),
+    hash: makeHashImpl(crypto.subtle, 'SHA-256'),
+    hpke: await makeGenericHpke({ kem: 'DHKEM-X25519-HKDF-SHA256', kdf: 'HKDF-SHA256', aead: 'AES128GCM' }, aead, hpke),
+    signature: ed25519,
+    rng: defaultRng,
+  };
+}

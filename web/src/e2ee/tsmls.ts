@@ -1,0 +1,119 @@
+// The MLS interface, implemented with ts-mls.
+
+import type { CiphersuiteImpl, ClientState, KeyPackage, LeafNode, MLSMessage, Proposal } from 'ts-mls';
+import { createGroup, joinGroup } from 'ts-mls/clientState.js';
+import { createCommit } from 'ts-mls/createCommit.js';
+import { generateKeyPackageWithKey, verifyKeyPackage } from 'ts-mls/keyPackage.js';
+import { mlsExporter } from 'ts-mls/keySchedule.js';
+import { defaultLifetime } from 'ts-mls/lifetime.js';
+import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
+import { processPublicMessage } from 'ts-mls/processMessages.js';
+import { emptyPskIndex } from 'ts-mls/pskIndex.js';
+import { equal } from '../account/bytes';
+import type { Bytes } from '../account/bytes';
+import type { Applicant, Leaf, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
+import { loadSuite, suiteName } from './suite';
+
+const encode = (message: MLSMessage) => new Uint8Array(encodeMlsMessage(message));
+
+function decode<F extends MLSMessage['wireformat']>(bytes: Uint8Array, format: F): MLSMessage & { wireformat: F } {
+  const [message, length] = decodeMlsMessage(bytes, 0) ?? [];
+  if (message?.wireformat !== format || length !== bytes.length) throw new Error(`mls: malformed ${format}`);
+  return message as MLSMessage & { wireformat: F };
+}
+
+function identityOf({ credential, signaturePublicKey }: LeafNode): LeafIdentity {
+  if (credential.credentialType !== 'basic') throw new Error('mls: the credential is not basic');
+  return { credential: credential.identity, signatureKey: signaturePublicKey };
+}
+
+class Epoch implements MlsEpoch {
+  readonly groupId: Uint8Array;
+  readonly epoch: number;
+  readonly ownLeaf: number;
+  readonly leaves: readonly Leaf[];
+  readonly authenticator: Uint8Array;
+  private readonly state: ClientState;
+  private readonly suite: CiphersuiteImpl;
+
+  constructor(state: ClientState, suite: CiphersuiteImpl) {
+    // No application message uses MLS framing, so nothing of an earlier epoch is needed.
+    this.state = { ...state, historicalReceiverData: new Map() };
+    this.suite = suite;
+    this.groupId = state.groupContext.groupId;
+    this.epoch = Number(state.groupContext.epoch);
+    this.ownLeaf = state.privatePath.leafIndex;
+    this.leaves = state.ratchetTree.flatMap((node, i) => (node?.nodeType === 'leaf' ? [{ index: i / 2, ...identityOf(node.leaf) }] : []));
+    this.authenticator = state.keySchedule.epochAuthenticator.slice();
+  }
+
+  async exportSecret(label: string, context: Uint8Array, length: number): Promise<Bytes> {
+    return await mlsExporter(this.state.keySchedule.exporterSecret, label, context, length, this.suite) as Bytes;
+  }
+
+  async commit(removeLeaves: readonly number[], keyPackages: readonly Uint8Array[]): Promise<PendingCommit> {
+    const extraProposals: Proposal[] = [
+      ...removeLeaves.map((removed): Proposal => ({ proposalType: 'remove', remove: { removed } })),
+      ...keyPackages.map((bytes): Proposal => ({ proposalType: 'add', add: { keyPackage: decode(bytes, 'mls_key_package').keyPackage } })),
+    ];
+    const { commit, welcome, newState } = await createCommit(
+      { state: this.state, cipherSuite: this.suite }, { extraProposals, wireAsPublicMessage: true, ratchetTreeExtension: true });
+    return {
+      commit: encode(commit),
+      welcome: welcome ? encode({ version: 'mls10', wireformat: 'mls_welcome', welcome }) : null,
+      next: new Epoch(newState, this.suite),
+    };
+  }
+
+  async process(commit: Uint8Array): Promise<MlsEpoch> {
+    const { publicMessage } = decode(commit, 'mls_public_message');
+    const { content } = publicMessage;
+    if (content.contentType !== 'commit' || content.sender.senderType !== 'member') throw new Error('mls: not a commit of a member');
+    if (Number(content.epoch) !== this.epoch || !equal(content.groupId, this.groupId)) throw new Error('mls: the commit is for another epoch');
+    if (!content.commit.proposals.every((p) => p.proposalOrRefType === 'proposal' && ['add', 'remove'].includes(String(p.proposal.proposalType)))) {
+      throw new Error('mls: the commit has a proposal other than Add and Remove');
+    }
+    const { newState } = await processPublicMessage(this.state, publicMessage, emptyPskIndex, this.suite);
+    if (newState.groupActiveState.kind !== 'active') throw new Error('mls: the commit removes this member');
+    const next = new Epoch(newState, this.suite);
+    const { leafIndex } = content.sender;
+    const [before, after] = [this, next].map((epoch) => epoch.leaves.find((leaf) => leaf.index === leafIndex));
+    if (!before || !after || !equal(before.credential, after.credential) || !equal(before.signatureKey, after.signatureKey)) {
+      throw new Error('mls: the committer changes its identity');
+    }
+    return next;
+  }
+
+  erase(): void {
+    for (const secret of Object.values(this.state.keySchedule) as Uint8Array[]) secret.fill(0);
+  }
+}
+
+async function inspect(keyPackage: KeyPackage, suite: CiphersuiteImpl): Promise<LeafIdentity> {
+  if (keyPackage.cipherSuite !== suiteName || !await verifyKeyPackage(keyPackage, suite.signature)) throw new Error('mls: invalid KeyPackage');
+  // A leaf key that cannot be encrypted to would make every later commit with a path fail.
+  const empty = new Uint8Array();
+  await suite.hpke.seal(await suite.hpke.importPublicKey(keyPackage.leafNode.hpkePublicKey), empty, empty);
+  return identityOf(keyPackage.leafNode);
+}
+
+/** Loads the implementation. Its operations reject if the browser lacks X25519 or Ed25519. */
+export async function loadMls(): Promise<Mls> {
+  const suite = await loadSuite();
+  return {
+    async newApplicant(credential): Promise<Applicant> {
+      const keys = await suite.signature.keygen();
+      const { publicPackage, privatePackage } = await generateKeyPackageWithKey(
+        { credentialType: 'basic', identity: await credential(keys.publicKey) },
+        { versions: ['mls10'], ciphersuites: [suiteName], extensions: [], proposals: [], credentials: ['basic'] },
+        defaultLifetime, [], keys, suite);
+      return {
+        keyPackage: encode({ version: 'mls10', wireformat: 'mls_key_package', keyPackage: publicPackage }),
+        createGroup: async (groupId) => new Epoch(await createGroup(groupId, publicPackage, privatePackage, [], suite), suite),
+        join: async (welcome) => new Epoch(
+          await joinGroup(decode(welcome, 'mls_welcome').welcome, publicPackage, privatePackage, emptyPskIndex, suite), suite),
+      };
+    },
+    inspect: async (keyPackage) => inspect(decode(keyPackage, 'mls_key_package').keyPackage, suite),
+  };
+}
