@@ -1,8 +1,8 @@
-// Package bench is the command line of `sotto bench`: what benches there are, and under which names.
+// Package bench lists the benchmarks of `sotto bench`.
 //
-// It owns the list and nothing else. Each bench is a package of its own below, which starts the appliance as a child of the same
-// binary, loads it, and reports what the child's /proc entry says: a benchmark with client and server in one process cannot say what
-// the server costs.
+// Each benchmark is a subpackage that starts the appliance as a child process, applies a load and
+// reads the child's resource use from /proc, so that the load generator's cost is never counted as
+// the server's.
 package bench
 
 import (

@@ -65,7 +65,7 @@ func TestRun(t *testing.T) {
 	for _, line := range []string{
 		"ratio_bare_pion=0.550 scenario=fan\n", "ratio_plain_pion=0.275 scenario=fan\n", "ratio_plain_pion=1.000 scenario=idle\n",
 		"11.0 (10.0..12.0)", "packets/s 8500", "idle, bare-pion: exit status 1: no such luck",
-		"fan, Sotto: not everything was forwarded in 3 of 3 runs, at the least 70 % of what was sent",
+		"fan, Sotto: incomplete forwarding in 3 of 3 runs (minimum 70 % of the packets sent)",
 	} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("%q is not said:\n%s", line, out.String())
@@ -74,7 +74,7 @@ func TestRun(t *testing.T) {
 	if strings.Contains(out.String(), "ratio_bare_pion=0.000") || strings.Contains(out.String(), "ratio_sotto") || strings.Contains(out.String(), "janus=") {
 		t.Errorf("ratios of what was not measured:\n%s", out.String())
 	}
-	if n := strings.Count(progress.String(), "only 90 % of the load was reached"); n == 0 {
+	if n := strings.Count(progress.String(), "only 90 % of the requested load was achieved"); n == 0 {
 		t.Errorf("a load that was not reached is not told of:\n%s", progress.String())
 	}
 	text, err := os.ReadFile(page)
@@ -118,7 +118,7 @@ func TestRelay(t *testing.T) {
 	if err != nil || strings.Count(string(text), "<svg") != 4 || !strings.Contains(string(text), "up 160 B bursts") || strings.Contains(string(text), "NaN") {
 		t.Errorf("page of %d bytes, %v", len(text), err)
 	}
-	if n := strings.Count(string(text), "The ends are"); n != 1 {
+	if n := strings.Count(string(text), "Endpoint CPU is the time"); n != 1 {
 		t.Errorf("what the ends are is said %d times", n)
 	}
 	if lines, err := os.ReadFile(results); err != nil || bytes.Count(lines, []byte("\n")) != 2 {

@@ -1,10 +1,11 @@
-// Command compare measures Sotto beside its peers, in one run, and prints how they compare: the plain pion SFU in both its shapes
-// (bench/peer) and Janus; its TURN relay beside coturn. docs/performance.md says how it is done and what it is worth.
+// Command compare benchmarks Sotto and other servers in one run: the SFU against both variants of
+// the pion SFU (bench/peer) and Janus, and the TURN relay against coturn.
+// docs/performance.md describes the method.
 //
-// It owns the order of the measures and the arithmetic. Each measure is a process of its own, `sotto bench sfu`, that starts the
-// server as another: nothing of one is left in the next. Of each load, the servers take turns, so that a machine that becomes slower
-// does so for all. For the relay that is done by its bench, `sotto bench turn -beside coturn`, with both servers running. What cannot be
-// measured here (no Janus, not root) is said, and left out.
+// Each measurement is a separate `sotto bench sfu` process with a fresh server. The servers
+// alternate under each load, so that a change in the machine's speed affects all of them. For the
+// relay, `sotto bench turn -beside coturn` alternates between two running servers. Measurements
+// that cannot run (Janus is not installed, or the user is not root) are reported and skipped.
 package main
 
 import (
@@ -107,32 +108,32 @@ func parse(args []string, errs io.Writer) (options, error) {
 	names = append(names, relaying)
 	set := flag.NewFlagSet("compare", flag.ContinueOnError)
 	set.SetOutput(errs)
-	set.StringVar(&o.sotto, "sotto", "bin/sotto", "our binary")
+	set.StringVar(&o.sotto, "sotto", "bin/sotto", "the sotto binary")
 	set.StringVar(&o.peer, "peer", "bin/sotto-peer", "the pion SFU (go build ./bench/peer)")
-	set.IntVar(&o.runs, "runs", 3, "measures of each server under each load")
-	set.IntVar(&o.seconds, "seconds", 20, "length of each")
-	list := set.String("scenarios", strings.Join(names, ","), "loads to compare under")
+	set.IntVar(&o.runs, "runs", 3, "runs per server and scenario")
+	set.IntVar(&o.seconds, "seconds", 20, "duration of each run in seconds")
+	list := set.String("scenarios", strings.Join(names, ","), "scenarios to run")
 	who := set.String("servers", strings.Join(servers, ","), "servers to compare")
-	set.StringVar(&o.report, "report", "", "page with charts")
-	set.StringVar(&o.results, "results", "", "file that the object of each measure is added to, one a line")
+	set.StringVar(&o.report, "report", "", "file for an HTML report with charts")
+	set.StringVar(&o.results, "results", "", "file to which each result is appended as one line of JSON")
 	if err := set.Parse(args); err != nil {
 		return o, err
 	}
 	o.scenarios, o.servers = strings.Split(*list, ","), strings.Split(*who, ",")
 	switch {
 	case set.NArg() > 0:
-		return o, fmt.Errorf("%q is not understood", set.Args())
+		return o, fmt.Errorf("unexpected arguments %q", set.Args())
 	case o.runs < 1 || o.seconds < 1:
-		return o, errors.New("one run of a second at least")
+		return o, errors.New("-runs and -seconds must be at least 1")
 	}
 	for _, s := range o.scenarios {
 		if !slices.Contains(names, s) {
-			return o, fmt.Errorf("no scenario is called %q: there are %s", s, strings.Join(names, ", "))
+			return o, fmt.Errorf("unknown scenario %q; choose from %s", s, strings.Join(names, ", "))
 		}
 	}
 	for _, s := range o.servers {
 		if !slices.Contains(servers, s) {
-			return o, fmt.Errorf("no server is called %q: there are %s", s, strings.Join(servers, ", "))
+			return o, fmt.Errorf("unknown server %q; choose from %s", s, strings.Join(servers, ", "))
 		}
 	}
 	return o, nil
@@ -187,7 +188,7 @@ func (t *table) one(ctx context.Context, scenario, server string) (*sfu.Result, 
 	}
 	r := &sfu.Result{}
 	if err := json.Unmarshal(out.Bytes(), r); err != nil {
-		return nil, fmt.Errorf("its figures: %w", err)
+		return nil, fmt.Errorf("parse results: %w", err)
 	}
 	return r, t.keep(out.Bytes())
 }

@@ -17,8 +17,8 @@ var names = map[string]string{
 // page is the report.
 func (t *table) page() report.Page {
 	p := report.Page{
-		Title: "Sotto beside its peers",
-		Lead: fmt.Sprintf("Medians of runs (%d) of %d s each, the servers taking turns, each a process of its own, under the same load from the same generator. "+
+		Title: "Sotto compared with other servers",
+		Lead: fmt.Sprintf("Medians of %d interleaved runs of %d s per server, each in a separate process, under the same load from the same generator. "+
 			"%s, %d cores, Linux %s, %s.", t.runs, t.seconds, t.machine.CPU, t.machine.Cores, t.machine.Kernel, t.machine.Go),
 	}
 	if len(t.measured()) > 0 {
@@ -59,9 +59,9 @@ func (t *table) pageMedia(p *report.Page) {
 		p.Charts = append(p.Charts, t.chart("CPU of 100 idle connections", "% of a core", t.measured()[idle:idle+1], 0))
 	}
 	p.Notes = append(p.Notes,
-		"CPU is user and system time of the server's process from /proc. Over loopback the system time of a sender holds the way through the receiver's stack too; "+
-			"it is the same for all. Thin lines on the bars, and small figures, are the least and the most of the runs; × is our figure as a share of the peer's.",
-		"Sotto runs with everything on: transport-wide feedback, RTX, history, layers, pacer, metrics. The peers run what they negotiate. "+
+		"CPU is user and system time of the server's process from /proc. Over loopback, a sender's system time includes the receiver's network stack, "+
+			"for every server alike. Error bars and small numbers show the minimum and maximum of the runs; × is Sotto's value divided by the other server's.",
+		"Sotto runs with all features enabled: transport-wide feedback, RTX, history, layers, pacer, metrics. The other servers use the features that they negotiate. "+
 			"Plain pion has pion's default interceptors and a socket for each connection, bare pion none and one socket; Janus has event_loops=2 and ICE-lite.")
 }
 
@@ -140,5 +140,5 @@ func (t *table) latency(list []scenario) report.Chart {
 		s.rows = []row{late}
 		own = append(own, s)
 	}
-	return t.chart("Latency, 99 of 100 packets within", "ms", own, 0)
+	return t.chart("Latency, p99", "ms", own, 0)
 }

@@ -55,10 +55,10 @@ func (t *table) relayBy(ctx context.Context, progress io.Writer, engine string) 
 	}
 	r := &turn.Result{}
 	if err := json.Unmarshal(out.Bytes(), r); err != nil {
-		return fmt.Errorf("the relay's figures: %w", err)
+		return fmt.Errorf("parse relay results: %w", err)
 	}
 	if len(t.relayed) > 0 && r.Servers[0].Engine == t.relayed[0].Servers[0].Engine {
-		t.missing = append(t.missing, "the kernel does not relay here")
+		t.missing = append(t.missing, "the kernel relay is not available on this machine")
 		return nil
 	}
 	t.relayed, t.machine = append(t.relayed, r), r.Machine

@@ -44,7 +44,7 @@ var perPacket = func(r *sfu.Result) float64 { return r.ServerCPUNSPerPacket / 1e
 var scenarios = []scenario{
 	{name: "fan", title: "1 to 50, 1 Mbit/s", rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofBare: 0.6, ofJanus: 0.42, better: "towards 0.4 of bare pion, 0.28 of Janus"},
-		{name: "of it in user space", unit: "µs", value: func(r *sfu.Result) float64 { return r.ServerUserNSPerPacket / 1e3 }, most: 4},
+		{name: "CPU in user space", unit: "µs", value: func(r *sfu.Result) float64 { return r.ServerUserNSPerPacket / 1e3 }, most: 4},
 		{name: "memory per receive-only leg", unit: "kB", value: func(r *sfu.Result) float64 { return r.RSSPerLeg / 1e3 }, most: 100, better: "towards 40"},
 	}},
 	{name: "meeting", title: "10 × 10, 1 Mbit/s", rows: []row{
@@ -61,9 +61,9 @@ var scenarios = []scenario{
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }, ratio: true, most: 2},
 	}},
 	{name: "residence", title: "half of a core", alone: true, rows: []row{
-		{name: "time in the server, p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.StayP99 * 1e3 }, most: 2},
+		{name: "residence time p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.StayP99 * 1e3 }, most: 2},
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }},
-		{name: "stolen by the host", unit: "%", value: func(r *sfu.Result) float64 { return r.StolenCPURatio * 100 }},
+		{name: "CPU steal time", unit: "%", value: func(r *sfu.Result) float64 { return r.StolenCPURatio * 100 }},
 	}},
 }
 
@@ -83,10 +83,10 @@ func (s scenario) brief(r *sfu.Result) string {
 		text += fmt.Sprintf(", %.0f packets/s, %d lost", r.PacketsForwardedPerSecond, r.PacketsLost)
 	}
 	if reached := r.LoadReachedRatio; reached > 0 && reached < 0.95 {
-		text += fmt.Sprintf(", only %.0f %% of the load was reached", 100*reached)
+		text += fmt.Sprintf(", only %.0f %% of the requested load was achieved", 100*reached)
 	}
 	if r.Short() {
-		text += fmt.Sprintf(", only %.0f %% of what was sent was forwarded", 100*r.ForwardedRatio)
+		text += fmt.Sprintf(", only %.0f %% of the packets sent were forwarded", 100*r.ForwardedRatio)
 	}
 	return text
 }
@@ -227,7 +227,7 @@ func (t *table) remarks() []string {
 				}
 			}
 			if short > 0 {
-				list = append(list, fmt.Sprintf("%s, %s: not everything was forwarded in %d of %d runs, at the least %.0f %% of what was sent: its figures are those of a smaller load",
+				list = append(list, fmt.Sprintf("%s, %s: incomplete forwarding in %d of %d runs (minimum %.0f %% of the packets sent): the results reflect a smaller load",
 					s.name, names[server], short, len(all), 100*least))
 			}
 		}
@@ -291,7 +291,7 @@ func (t *table) packets(s scenario) string {
 // verdict is an error when something could not be measured. A target that is missed is in the table.
 func (t *table) verdict() error {
 	if len(t.failed) > 0 {
-		return errors.New("not everything could be measured")
+		return errors.New("some measurements failed")
 	}
 	return nil
 }

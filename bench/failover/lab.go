@@ -1,12 +1,14 @@
-// Package failover shows what a meeting goes through when its media node changes: two nodes with a UDP port each stand behind one
-// front door, and what one of them has is handed to the other while people talk.
+// Package failover moves a live meeting between two media nodes, each with its own UDP port, behind
+// one signaling frontend.
 //
-// It owns the pair of nodes, the copies that go from one to the other (at every change and ten times a second, as a cluster would
-// send them), and the moment of the hand-over. It promises that the standby knows a session before the client gets its first offer,
-// that a client is never told to negotiate on account of a hand-over, and that Close returns when nothing of it runs any more.
+// It copies the state from the active node to the standby on every change and ten times a second.
+// It guarantees that:
+//   - the standby knows a session before the client gets its first offer;
+//   - a handover never makes a client renegotiate;
+//   - Close returns after all goroutines have ended.
 //
-// The signaling is the real one, in the same process, and lives on: what becomes of a client whose signaling dies with the media is
-// not of this package. Copies go by a function call, not over a network.
+// The real signaling service runs in the same process and survives the handover; the loss of
+// signaling is not modelled. State is copied by function call, not over a network.
 package failover
 
 import (

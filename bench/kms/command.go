@@ -1,10 +1,12 @@
-// Package kms is the bench of the key service: sessions that are opened, keys that are made and keys that are read, by clients that wait for
-// each answer before they ask again.
+// Package kms benchmarks the key service: handshakes, key creation and key reads, by clients with
+// one outstanding request each.
 //
-// It owns the load and the measure. It promises that what the service costs is read from its own process, started for the bench as
-// `sotto kms serve` with everything on (audit, seal, journal); that every answer is looked at; and that nothing runs on when Run returns.
+// The service runs as a separate `sotto kms serve` process with auditing and sealing enabled, and
+// its cost is read from that process. Every response is checked. Nothing is left running when Run
+// returns.
 //
-// The database is on the disk of the system's folder for temporary files, or where -database says. Each release waits for that disk.
+// The database is in the system's temporary directory unless -database names another location.
+// Every key release waits for a write to that disk.
 package kms
 
 import (
@@ -40,9 +42,9 @@ const maxClients = 2000
 func (c *Command) Validate() error {
 	switch {
 	case c.Clients < 1 || c.Clients > maxClients:
-		return fmt.Errorf("from one to %d clients", maxClients)
+		return fmt.Errorf("-clients must be between 1 and %d", maxClients)
 	case c.Duration < 100*time.Millisecond:
-		return errors.New("a tenth of a second at least")
+		return errors.New("-duration must be at least 100ms")
 	}
 	return nil
 }
@@ -61,7 +63,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 // Text is the result as a table for people.
 func (r *Result) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d clients, channels by %s\n\n", r.Clients, r.Suite)
+	fmt.Fprintf(&b, "%d clients, cipher suite %s\n\n", r.Clients, r.Suite)
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "database\trequest\tper second\tp50\tp99\tserver CPU")
 	for _, e := range r.Engines {

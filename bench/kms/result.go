@@ -47,16 +47,16 @@ type Load struct {
 func (r *Result) Page() report.Page {
 	p := report.Page{
 		Title: "sotto bench kms",
-		Lead: fmt.Sprintf("%d clients that ask one thing after the other, over channels by %s. %s, %d cores, Linux %s.", r.Clients, r.Suite, r.Machine.CPU,
+		Lead: fmt.Sprintf("%d clients with one outstanding request each, cipher suite %s. %s, %d cores, Linux %s.", r.Clients, r.Suite, r.Machine.CPU,
 			r.Machine.Cores, r.Machine.Kernel),
 		Notes: []string{
-			"Every request waits until its row in the audit is on the disk; those that wait together share a transaction.",
-			"The clients run on the same machine and take as much of it as the service, in handshakes more.",
+			"Every request waits until its audit record is on disk; concurrent requests share a transaction.",
+			"The clients run on the same machine and use as much CPU as the service, or more during handshakes.",
 		},
 	}
 	speed := report.Chart{Title: "Requests per second", Y: "1/s", Labels: []string{Handshake, Create, Read}}
-	late := report.Chart{Title: "Latency, 99 of 100 within", Y: "ms", Labels: speed.Labels}
-	t := report.Table{Title: "Requests", Head: []string{"", "per second", "half within", "99 of 100", "server CPU"}}
+	late := report.Chart{Title: "Latency, p99", Y: "ms", Labels: speed.Labels}
+	t := report.Table{Title: "Requests", Head: []string{"", "per second", "latency p50", "latency p99", "server CPU"}}
 	for _, e := range r.Engines {
 		fast, slow := report.Series{Name: e.Engine}, report.Series{Name: e.Engine}
 		for i, l := range e.Loads {

@@ -1,15 +1,15 @@
-// Command members brings people into a meeting who do what they are told, for tests of the page:
+// Command members adds scripted participants to a meeting, for tests of the web client:
 //
 //	go run ./bench/members -url https://localhost:8443 -room ROOM Ada Bo Cy
 //
-// Each argument is the name of one, who has a microphone and is silent. When all are in, it prints "ready"; then it reads commands,
-// one a line, and answers each with "ok" or with what went wrong:
+// Each argument names a participant with a silent microphone. When all have joined, it prints
+// "ready". It then reads one command per line and answers each with "ok" or an error:
 //
-//	speak N            only the Nth speaks from now on, counted from 0; -1: nobody
-//	flood N COUNT      the Nth writes, reacts, raises a hand and changes names, COUNT times each, as fast as the server lets them
-//	rename N NAME      the Nth is called something else
+//	speak N            only participant N (counted from 0) speaks; -1 silences all
+//	flood N COUNT      participant N chats, reacts, raises a hand and renames, COUNT times each, as fast as the server allows
+//	rename N NAME      renames participant N
 //
-// It ends with its input.
+// It exits at the end of its input.
 package main
 
 import (

@@ -1,14 +1,15 @@
-// Package netem is a bad network on purpose: a proxy between UDP clients (browsers, Go clients) and one UDP server that loses,
-// delays, reorders, duplicates and queues what passes, by direction, as it is told or by a timeline.
+// Package netem emulates an impaired network: a proxy between UDP clients and one UDP server that
+// drops, delays, reorders, duplicates and queues packets in each direction, by direct setting or by
+// a script.
 //
-// It owns the model of a line (Link), which is pure and runs in any time that it is handed, and the sockets around two of them
-// (Proxy). It promises that what becomes of the nth packet after a change depends on the seed, the direction and n alone, as far as
-// chance goes: a packet that a full queue drops still takes its turn, and switching one impairment on moves no other's dice. What a
-// queue drops depends on when packets come, too. All clients of one proxy share its two lines, as a household does; clients with
-// lines of their own need a proxy each.
+// Link is the model and runs in any time it is given; Proxy connects two Links to sockets. The
+// random decisions for the nth packet after a change depend only on the seed, the direction and n:
+// a packet dropped by a full queue still consumes its random numbers, and enabling one impairment
+// does not shift those of another. Queue drops also depend on arrival times. All clients of a proxy
+// share its two links; a client that needs its own link needs its own proxy.
 //
-// It does not look into packets, does not touch TCP, and does not imitate the kernel below it: what the machine itself is late by
-// comes on top.
+// The proxy does not inspect packets or handle TCP. The machine's own scheduling delay adds to the
+// emulated delay.
 package netem
 
 import (

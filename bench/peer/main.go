@@ -1,9 +1,9 @@
-// Command peer is the SFU that everybody writes first with pion/webrtc: a TrackLocalStaticRTP for each track that comes in, added to
-// a PeerConnection for each who listens. It is there to be compared with, and has to be as quick as such a program can be: nothing
-// of it stands on the packet path but pion.
+// Command peer is a minimal pion/webrtc SFU, used as a baseline in comparisons. It creates a
+// TrackLocalStaticRTP for each incoming track and adds it to the PeerConnection of each subscriber.
+// Only pion code runs on its packet path.
 //
-// Its shapes are those of the comparison: as it comes, with pion's default interceptors and a socket for each connection; and with
-// -bare, without interceptors and with one socket for all. It listens on loopback only, and asks nobody who they are.
+// By default it uses pion's default interceptors and one socket per connection; with -bare it uses
+// no interceptors and one shared socket. It listens on loopback only and has no authentication.
 package main
 
 import (

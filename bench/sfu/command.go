@@ -1,13 +1,15 @@
-// Package sfu is the bench of the media node: publishers' sound and pictures, forwarded to many receivers, over real ICE, DTLS and
-// SRTP in one machine.
+// Package sfu benchmarks the media node: audio and video are forwarded to many receivers over real
+// ICE, DTLS and SRTP on one machine.
 //
-// It owns the loads and the measure. It promises that what the server costs is read from the server's own process and nothing else;
-// that every receiver takes account of every sequence number it is sent, repaired ones apart; that every server it can load is loaded
-// by the same sockets in the same way; and that nothing of it, the server included, runs on when Run returns. For media, receivers
-// only look at the clear headers and open one packet in fifty: their CPU is the load generator's, and it should not be what limits
-// the measure.
+// It guarantees that:
+//   - the server's cost is read from the server's process alone;
+//   - every receiver accounts for every sequence number, with retransmissions counted separately;
+//   - every target server is loaded through the same sockets in the same way;
+//   - nothing is left running when Run returns.
 //
-// It does not simulate browsers' encoders: all packets of a picture have one size and leave at once unless -paced.
+// Receivers read the cleartext headers and decrypt one packet in fifty, so that the load generator
+// is not the bottleneck. Browser encoders are not simulated: all packets of a frame have the same
+// size and are sent at once unless -paced is set.
 package sfu
 
 import (
@@ -60,7 +62,7 @@ const (
 func (c *Command) load() (load, error) {
 	l, ok := scenarios[c.Scenario]
 	if !ok {
-		return l, fmt.Errorf("no scenario is called %q", c.Scenario)
+		return l, fmt.Errorf("unknown scenario %q", c.Scenario)
 	}
 	for _, n := range []struct {
 		to   *int
@@ -137,7 +139,7 @@ func (c *Command) Run(t terminal.Terminal) error {
 		return err
 	}
 	if c.MaxLoss >= 0 && r.LossRatio > c.MaxLoss {
-		return fmt.Errorf("bench: %g of the packets were lost, allowed are %g", r.LossRatio, c.MaxLoss)
+		return fmt.Errorf("bench: packet loss ratio %g exceeds the limit of %g", r.LossRatio, c.MaxLoss)
 	}
 	return nil
 }

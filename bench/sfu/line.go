@@ -63,7 +63,7 @@ type bucket struct {
 // open puts the proxy between a socket and the server.
 func (l *line) open(server netip.AddrPort) (netip.AddrPort, error) {
 	if l.proxy != nil {
-		return netip.AddrPort{}, errors.New("bench: a line is for one connection")
+		return netip.AddrPort{}, errors.New("bench: an emulated link carries only one connection")
 	}
 	good := netem.Impairment{Delay: lineDelay}
 	var err error
@@ -167,11 +167,11 @@ func (l *line) chart() report.Chart {
 		highest = max(highest, v)
 		came.Points = append(came.Points, report.Point{X: (time.Duration(i) * lineBucket).Seconds(), Y: v})
 	}
-	c := report.Chart{Title: "Pictures over a line: " + l.kind.name, X: "seconds", Y: "Mbit/s", Series: []report.Series{came}}
+	c := report.Chart{Title: "Video bitrate: " + l.kind.name, X: "seconds", Y: "Mbit/s", Series: []report.Series{came}}
 	if rate := float64(l.kind.bad.Rate) / 1e6; rate > 0 {
 		from, to := l.share(badFrom).Seconds(), l.share(badTo).Seconds()
 		top := max(highest, rate)
-		c.Series = append(c.Series, report.Series{Name: "the line carries at most", Points: []report.Point{
+		c.Series = append(c.Series, report.Series{Name: "link capacity", Points: []report.Point{
 			{X: 0, Y: top}, {X: from, Y: top}, {X: from, Y: rate}, {X: to, Y: rate}, {X: to, Y: top}, {X: l.lasts.Seconds(), Y: top},
 		}})
 	}
@@ -180,7 +180,7 @@ func (l *line) chart() report.Chart {
 
 // layersChart shows which layer each receiver had.
 func layersChart(all []*line) report.Chart {
-	c := report.Chart{Title: "Layer received, 1 the lowest", X: "seconds", Y: "layer"}
+	c := report.Chart{Title: "Received layer (1 is the lowest)", X: "seconds", Y: "layer"}
 	for _, l := range all {
 		l.mu.Lock()
 		s := report.Series{Name: l.kind.name}

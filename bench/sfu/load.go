@@ -120,19 +120,19 @@ func (l load) whole(came, sent uint64, hears int) bool {
 func (l load) validate() error {
 	switch {
 	case l.rooms < 1 || l.publishers < 1 || l.receivers < 0 || l.fan() < 1 || l.people() > maxPeople:
-		return fmt.Errorf("one publisher and one receiver at least, %d people in a room at most", maxPeople)
+		return fmt.Errorf("a room needs at least one publisher and one receiver, and holds at most %d participants", maxPeople)
 	case l.bitrate < 0 || l.bitrate > 0 && (l.fps < 1 || l.fps > 240):
-		return errors.New("pictures: 1 to 240 a second")
+		return errors.New("the video bitrate must not be negative, and the frame rate must be between 1 and 240")
 	case l.bitrate == 0 && !l.audio:
-		return errors.New("neither sound nor pictures: nothing to forward")
+		return errors.New("audio and video are both disabled")
 	case l.bitrate > 0 && l.bitrate/8/l.fps < 2*stampSize:
-		return fmt.Errorf("%d bit/s at %d pictures a second leaves no room for a time stamp", l.bitrate, l.fps)
+		return fmt.Errorf("%d bit/s at %d frames per second makes frames too small for a timestamp", l.bitrate, l.fps)
 	case l.duration < time.Second || l.warmup < 0 || l.joining < 1 || l.over < 0:
-		return errors.New("a second at least, one joining at least")
+		return errors.New("-duration must be at least 1s and -joining at least 1; -warmup must not be negative")
 	case l.simulcast && l.bitrate/layerShare[0]/8/l.fps < 2*stampSize:
-		return errors.New("the lowest layer leaves no room for a time stamp")
+		return errors.New("frames of the lowest layer are too small for a timestamp")
 	case l.apart && (l.everybody || l.rooms > 1):
-		return errors.New("publishers of a process of their own are in one room, and do not receive")
+		return errors.New("publishers in a separate process need a single room and cannot receive")
 	}
 	return nil
 }
@@ -175,14 +175,14 @@ func (l load) rate() float64 {
 
 // String says it in words.
 func (l load) String() string {
-	media := "sound"
+	media := "audio"
 	if l.bitrate > 0 {
-		media = fmt.Sprintf("pictures of %.3g Mbit/s at %d a second", float64(l.bitrate)/1e6, l.fps)
+		media = fmt.Sprintf("video at %.3g Mbit/s and %d frames per second", float64(l.bitrate)/1e6, l.fps)
 		if l.simulcast {
 			media += fmt.Sprintf(" in %d layers", l.layers())
 		}
 		if l.audio {
-			media += " and sound"
+			media += " and audio"
 		}
 	}
 	where := ""
@@ -191,13 +191,13 @@ func (l load) String() string {
 	}
 	switch {
 	case l.everybody && l.receivers == 0:
-		return fmt.Sprintf("%d people%s send %s to each other", l.publishers, where, media)
+		return fmt.Sprintf("%d participants%s send %s to each other", l.publishers, where, media)
 	case l.everybody:
-		return fmt.Sprintf("%d people%s send %s to each other and to %d more", l.publishers, where, media, l.receivers)
+		return fmt.Sprintf("%d participants%s send %s to each other and to %d receivers", l.publishers, where, media, l.receivers)
 	case l.publishers == 1:
-		return fmt.Sprintf("one%s sends %s to %d%s", where, media, l.receivers, l.coming())
+		return fmt.Sprintf("one publisher%s sends %s to %d receivers%s", where, media, l.receivers, l.coming())
 	}
-	return fmt.Sprintf("%d%s send %s to %d%s", l.publishers, where, media, l.receivers, l.coming())
+	return fmt.Sprintf("%d publishers%s send %s to %d receivers%s", l.publishers, where, media, l.receivers, l.coming())
 }
 
 // coming says how the receivers come, where they do not one after the other.
@@ -205,5 +205,5 @@ func (l load) coming() string {
 	if l.over == 0 {
 		return ""
 	}
-	return fmt.Sprintf(", who join within %s, one every %s", tied(seconds(l.over.Seconds())), tied(seconds(l.over.Seconds()/float64(l.rooms*l.receivers))))
+	return fmt.Sprintf(", joining within %s, one every %s", tied(seconds(l.over.Seconds())), tied(seconds(l.over.Seconds()/float64(l.rooms*l.receivers))))
 }

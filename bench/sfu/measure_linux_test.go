@@ -99,7 +99,7 @@ func TestRun(t *testing.T) {
 		})
 	}
 	page(t, fan.Report)
-	if text, err := os.ReadFile(fan.Report); err != nil || !strings.Contains(string(text), "People join 4 at a time") {
+	if text, err := os.ReadFile(fan.Report); err != nil || !strings.Contains(string(text), "Participants join 4 at a time") {
 		t.Errorf("the page does not say how people joined: %v", err)
 	}
 	if st, err := os.Stat(fan.Profile); err != nil || st.Size() == 0 {
@@ -130,7 +130,7 @@ func TestStorm(t *testing.T) {
 		t.Errorf("of %g s to join %g s are the server's", join, own)
 	}
 	page(t, c.Report)
-	if text, err := os.ReadFile(c.Report); err != nil || !strings.Contains(string(text), "who join within 1\u00a0s") || !strings.Contains(string(text), "Who has joined") {
+	if text, err := os.ReadFile(c.Report); err != nil || !strings.Contains(string(text), ", joining within 1\u00a0s") || !strings.Contains(string(text), "Join progress") {
 		t.Errorf("the page does not show the storm: %v", err)
 	}
 }

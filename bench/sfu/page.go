@@ -42,12 +42,12 @@ func (r *Result) figures() []report.Figure {
 	idle, storm, stay := r.load.idle, r.load.over > 0, r.load.aim > 0
 	arrival := "time to join"
 	if r.load.everybody {
-		arrival = "time to the first packet" // who publishes is there already
+		arrival = "time to first packet" // who publishes is there already
 	}
 	media := !idle && !storm && !stay
 	f := []report.Figure{
-		{Name: "server CPU, of one core", Value: percent(r.ServerCPURatio), Main: idle || stay},
-		{Name: "memory of the server", Value: size(float64(r.RSS)), Main: idle},
+		{Name: "server CPU (of one core)", Value: percent(r.ServerCPURatio), Main: idle || stay},
+		{Name: "server memory", Value: size(float64(r.RSS)), Main: idle},
 		{Name: "memory per receiver", Value: size(r.RSSPerLeg), Main: idle},
 	}
 	if !idle {
@@ -56,53 +56,53 @@ func (r *Result) figures() []report.Figure {
 			{Name: "server CPU per packet", Value: microseconds(r.ServerCPUNSPerPacket), Main: media},
 			{Name: "server CPU per packet, in user space", Value: microseconds(r.ServerUserNSPerPacket)},
 			{Name: "server CPU per packet, in the kernel", Value: microseconds(r.ServerSystemNSPerPacket)},
-			{Name: "bits forwarded", Value: fmt.Sprintf("%.1f Mbit/s", r.BitsForwardedPerSecond/1e6)},
+			{Name: "forwarded bitrate", Value: fmt.Sprintf("%.1f Mbit/s", r.BitsForwardedPerSecond/1e6)},
 			{Name: "packets lost", Value: fmt.Sprintf("%d of %s", r.PacketsLost, grouped(float64(r.PacketsForwarded+r.PacketsLost))), Main: media},
-			{Name: "receivers that got everything", Value: fmt.Sprintf("%d of %d", r.ReceiversWhole, r.load.legs()), Main: r.load.apart},
-			{Name: "packets repaired", Value: strconv.FormatUint(r.PacketsRepaired, 10)},
-			{Name: "packets that came twice", Value: strconv.FormatUint(r.PacketsDuplicate, 10)},
-			{Name: "latency, half within", Value: seconds(r.LatencyP50)},
-			{Name: "latency, 99 of 100 within", Value: seconds(r.LatencyP99), Main: media},
-			{Name: fmt.Sprintf("latency, longest of %d samples", r.LatencySamples), Value: seconds(r.LatencyMax)},
+			{Name: "receivers without loss", Value: fmt.Sprintf("%d of %d", r.ReceiversWhole, r.load.legs()), Main: r.load.apart},
+			{Name: "packets retransmitted", Value: strconv.FormatUint(r.PacketsRepaired, 10)},
+			{Name: "duplicate packets", Value: strconv.FormatUint(r.PacketsDuplicate, 10)},
+			{Name: "latency, p50", Value: seconds(r.LatencyP50)},
+			{Name: "latency, p99", Value: seconds(r.LatencyP99), Main: media},
+			{Name: fmt.Sprintf("latency, maximum of %d samples", r.LatencySamples), Value: seconds(r.LatencyMax)},
 		}, f...)
 		if r.StaySamples > 0 {
 			f = append(
 				f,
-				report.Figure{Name: "time in the server, half within", Value: seconds(r.StayP50), Main: stay},
-				report.Figure{Name: "time in the server, 99 of 100 within", Value: seconds(r.StayP99), Main: stay},
-				report.Figure{Name: "time of sound in the server, 99 of 100 within", Value: seconds(r.StaySoundP99)},
+				report.Figure{Name: "residence time, p50", Value: seconds(r.StayP50), Main: stay},
+				report.Figure{Name: "residence time, p99", Value: seconds(r.StayP99), Main: stay},
+				report.Figure{Name: "audio residence time, p99", Value: seconds(r.StaySoundP99)},
 			)
 		}
 	}
 	f = append(
 		f,
 		report.Figure{Name: "server CPU per join", Value: seconds(r.JoinCPU), Main: storm},
-		report.Figure{Name: arrival + ", half within", Value: seconds(r.JoinP50), Main: storm},
-		report.Figure{Name: arrival + ", 99 of 100 within", Value: seconds(r.JoinP99)},
+		report.Figure{Name: arrival + ", p50", Value: seconds(r.JoinP50), Main: storm},
+		report.Figure{Name: arrival + ", p99", Value: seconds(r.JoinP99)},
 	)
 	if r.JoinServerP50 > 0 {
 		f = append(
 			f,
-			report.Figure{Name: "server's share of a join, half within", Value: seconds(r.JoinServerP50), Main: storm},
-			report.Figure{Name: "server's share of a join, 99 of 100 within", Value: seconds(r.JoinServerP99), Main: storm},
-			report.Figure{Name: "client's share of a join, half within", Value: seconds(r.JoinClientP50)},
+			report.Figure{Name: "server share of join time, p50", Value: seconds(r.JoinServerP50), Main: storm},
+			report.Figure{Name: "server share of join time, p99", Value: seconds(r.JoinServerP99), Main: storm},
+			report.Figure{Name: "client share of join time, p50", Value: seconds(r.JoinClientP50)},
 		)
 	}
 	if r.VideoBitrate > 0 {
-		f = append(f, report.Figure{Name: "time to the first picture, half within", Value: seconds(r.FirstPictureP50)},
-			report.Figure{Name: "time to the first picture, 99 of 100 within", Value: seconds(r.FirstPictureP99)})
+		f = append(f, report.Figure{Name: "time to first video frame, p50", Value: seconds(r.FirstPictureP50)},
+			report.Figure{Name: "time to first video frame, p99", Value: seconds(r.FirstPictureP99)})
 	}
 	for _, l := range r.Lines {
-		f = append(f, report.Figure{Name: l.Line + ": longest gap, layer then, top again after", Value: fmt.Sprintf("%s, %d, %s", seconds(l.PictureGap), l.LayerBad+1, l.up())})
+		f = append(f, report.Figure{Name: l.Line + ": longest gap, layer, recovery time", Value: fmt.Sprintf("%s, %d, %s", seconds(l.PictureGap), l.LayerBad+1, l.up())})
 	}
-	f = append(f, report.Figure{Name: "CPU of the load generator, of one core", Value: percent(r.LoadCPURatio)},
-		report.Figure{Name: "CPU of all else on the machine, of one core", Value: percent(r.OthersCPURatio)},
-		report.Figure{Name: "CPU stolen by the host, of one core", Value: percent(r.StolenCPURatio)})
+	f = append(f, report.Figure{Name: "load generator CPU (of one core)", Value: percent(r.LoadCPURatio)},
+		report.Figure{Name: "other processes' CPU (of one core)", Value: percent(r.OthersCPURatio)},
+		report.Figure{Name: "CPU steal time (of one core)", Value: percent(r.StolenCPURatio)})
 	if !idle {
-		f = append(f, report.Figure{Name: "load reached, of what was asked for", Value: percent(r.LoadReachedRatio)})
+		f = append(f, report.Figure{Name: "achieved share of the requested load", Value: percent(r.LoadReachedRatio)})
 	}
 	if r.ForwardedRatio >= 0 {
-		f = append(f, report.Figure{Name: "forwarded, of what was sent", Value: percent(r.ForwardedRatio)})
+		f = append(f, report.Figure{Name: "forwarded share of the packets sent", Value: percent(r.ForwardedRatio)})
 	}
 	return append(f, report.Figure{Name: "machine", Value: fmt.Sprintf("%s, %d cores, Linux %s, %s", r.Machine.CPU, r.Machine.Cores, r.Machine.Kernel, r.Machine.Go)})
 }
@@ -145,23 +145,23 @@ func (r *Result) Page() report.Page {
 		Title:   "sotto bench sfu: " + r.Scenario,
 		Lead:    fmt.Sprintf("%s. Server: %s. Measured for %s on one machine, %s.", upper(what), r.Server, tied(seconds(r.DurationSeconds)), r.SRTP),
 		Figures: r.figures(),
-		Notes: []string{"Server figures are those of the server's own process (/proc), which shares the machine's cores with the load generator. " +
-			"CPU time is counted in hundredths of a second: a step of 1 % from one second to the next says nothing."},
+		Notes: []string{"Server metrics come from the server process (/proc), which shares the machine's cores with the load generator. " +
+			"CPU time has a resolution of 10 ms, so a step of 1 % between two seconds is not significant."},
 	}
 	if r.load.idle {
-		p.Lead += " Nobody sends while it is measured; receivers report once a second, as browsers do."
+		p.Lead += " No media is sent during the measurement; receivers send RTCP reports once a second, as browsers do."
 	}
 	if !r.load.idle && r.LoadReachedRatio < reached {
-		p.Lead += fmt.Sprintf(" The machine had other things to do: %s of the load was reached, and times are those of a machine without time.", percent(r.LoadReachedRatio))
+		p.Lead += fmt.Sprintf(" The machine was overloaded: only %s of the requested load was achieved, and the times are inflated.", percent(r.LoadReachedRatio))
 	}
 	if r.Short() {
-		p.Lead += fmt.Sprintf(" Not everything was forwarded: %s of what was sent, so that the server had less to do.", tied(percent(r.ForwardedRatio)))
+		p.Lead += fmt.Sprintf(" The server forwarded only %s of the packets sent, which understates its cost.", tied(percent(r.ForwardedRatio)))
 	}
 	if r.load.aim > 0 && r.ServerCPURatio < r.load.aim*(1-aimFar) {
-		p.Lead += fmt.Sprintf(" The server was to have %s of a core, and had %s.", tied(percent(r.load.aim)), tied(percent(r.ServerCPURatio)))
+		p.Lead += fmt.Sprintf(" The target server load was %s of a core; the measured load was %s.", tied(percent(r.load.aim)), tied(percent(r.ServerCPURatio)))
 	}
 	if r.load.apart {
-		p.Lead += " Publishers and receivers are processes of their own."
+		p.Lead += " Publishers and receivers run in separate processes."
 	}
 	for _, l := range r.lines {
 		p.Charts = append(p.Charts, l.chart())
@@ -169,38 +169,38 @@ func (r *Result) Page() report.Page {
 	if len(r.lines) > 0 {
 		p.Charts = append(p.Charts, layersChart(r.lines))
 		p.Tables = append(p.Tables, r.linesTable())
-		p.Notes = append(p.Notes, fmt.Sprintf("Each receiver is behind a line of its own (bench/netem, seeds 1 and up), which is bad from %s to %s of the measure, towards the receiver. "+
-			"Here every packet is opened. A gap is the longest time in which no new picture began to arrive.", seconds(badFrom*r.DurationSeconds), seconds(badTo*r.DurationSeconds)))
+		p.Notes = append(p.Notes, fmt.Sprintf("Each receiver has its own emulated link (bench/netem, seeds 1 and up), whose downlink is impaired from %s to %s into the measurement. "+
+			"Every packet is decrypted. A gap is the longest interval in which no new video frame began to arrive.", seconds(badFrom*r.DurationSeconds), seconds(badTo*r.DurationSeconds)))
 	}
 	if len(r.latencies) > 0 {
-		within := cumulative("Latency, the slowest of 100 left out", "ms", 1e3, report.Series{Name: "publisher to receiver"}, r.latencies, 0.99)
+		within := cumulative("Latency up to p99", "ms", 1e3, report.Series{Name: "publisher to receiver"}, r.latencies, 0.99)
 		if len(r.stays) > 0 {
-			within.Series = append(within.Series, cumulative("", "", 1e3, report.Series{Name: "in the server"}, r.stays, 0.99).Series...)
+			within.Series = append(within.Series, cumulative("", "", 1e3, report.Series{Name: "residence time"}, r.stays, 0.99).Series...)
 		}
 		within.LogX = true
 		p.Charts = append(p.Charts, r.rate(), within)
 		p.Notes = append(p.Notes,
-			"Latency is from the moment the publisher hands a packet to its stack to the moment the kernel hands it to the receiver's socket. "+
-				"Loss counts every sequence number at every receiver, after repair.")
+			"Latency runs from the publisher's write to its WebRTC stack until the kernel delivers the packet to the receiver's socket. "+
+				"Loss counts every sequence number at every receiver, after retransmission.")
 	}
 	if len(r.stays) > 0 {
 		p.Notes = append(p.Notes,
-			fmt.Sprintf("Time in the server is from before the publisher's system call to the kernel's time stamp at the receiver's socket, less %s, "+
-				"the median of the same between two sockets with nobody in between. The server's pacing and its waiting for a core are in it.", seconds(r.Loopback)))
+			fmt.Sprintf("Residence time runs from before the publisher's system call to the kernel timestamp at the receiver's socket, less %s, "+
+				"the median between two directly connected sockets. It includes the server's pacing and scheduling delay.", seconds(r.Loopback)))
 	}
 	if r.PacketsLost > 0 && r.LoadCPURatio > busy {
-		p.Notes = append(p.Notes, fmt.Sprintf("The load generator had %s of a core: the receivers were the limit, of whom %d carried all they were sent.",
+		p.Notes = append(p.Notes, fmt.Sprintf("The load generator used %s of a core, so the receivers were the bottleneck; %d of them had no loss.",
 			percent(r.LoadCPURatio), r.ReceiversWhole))
 	}
-	p.Charts = append(p.Charts, cpu("CPU of the server", r.timeline), r.memory(), r.arrivals())
+	p.Charts = append(p.Charts, cpu("Server CPU", r.timeline), r.memory(), r.arrivals())
 	if len(r.shares) > 0 {
 		p.Charts = append(p.Charts, r.turns())
-		p.Notes = append(p.Notes, "A join is shared out by turns: what passes before a message, of signaling or of media, belongs to the side that sends it. "+
-			"What the server sends while the client works counts as the server's, so that its share is an upper bound. It ends with the first packet of media, "+
-			"whose own wait is not in it: that is the publisher's rhythm.")
+		p.Notes = append(p.Notes, "The time before each signaling or media message of a join is attributed to the side that sends it. "+
+			"Overlapping work counts as the server's, so the server share is an upper bound. A join ends with the first media packet; "+
+			"the wait for that packet depends on the publisher and is excluded.")
 		if r.load.joining > 1 && r.load.over == 0 {
-			p.Notes = append(p.Notes, fmt.Sprintf("People join %d at a time, as fast as they can, so that both shares hold the waiting for each other. "+
-				"With -joining 1 they take turns.", r.load.joining))
+			p.Notes = append(p.Notes, fmt.Sprintf("Participants join %d at a time, as fast as possible, so both shares include queueing behind other joins. "+
+				"With -joining 1 they join sequentially.", r.load.joining))
 		}
 	}
 	if r.load.over > 0 {
@@ -211,14 +211,14 @@ func (r *Result) Page() report.Page {
 
 // pageStorm puts the joins before what came after them.
 func (r *Result) pageStorm(p *report.Page) {
-	people := report.Chart{Title: "Who has joined", X: "seconds", Y: "receivers", Series: []report.Series{
-		counted("have asked", r.storm.asked), counted("have a packet", r.storm.heard),
+	people := report.Chart{Title: "Join progress", X: "seconds", Y: "receivers", Series: []report.Series{
+		counted("join requested", r.storm.asked), counted("first packet received", r.storm.heard),
 	}}
 	if len(r.storm.seen) > 0 {
-		people.Series = append(people.Series, counted("have a picture", r.storm.seen))
+		people.Series = append(people.Series, counted("first video frame received", r.storm.seen))
 	}
-	p.Charts = append([]report.Chart{people, cpu("CPU of the server while they join", r.storm.timeline)}, p.Charts...)
-	p.Notes = append(p.Notes, "The first two charts begin with the first join. All others over seconds begin when everybody has been there for a while.")
+	p.Charts = append([]report.Chart{people, cpu("Server CPU during the joins", r.storm.timeline)}, p.Charts...)
+	p.Notes = append(p.Notes, "The first two charts begin with the first join. The other time charts begin after the warm-up.")
 }
 
 // counted counts what has come to pass.
@@ -240,7 +240,7 @@ func (l LineResult) up() string {
 
 // linesTable says how each receiver fared.
 func (r *Result) linesTable() report.Table {
-	t := report.Table{Title: "Receivers", Head: []string{"the line, while it is bad", "received then", "layer then", "longest gap", "packets lost", "top layer again after"}}
+	t := report.Table{Title: "Receivers", Head: []string{"link impairment", "bitrate while impaired", "layer while impaired", "longest gap", "packets lost", "time to regain the top layer"}}
 	for _, l := range r.Lines {
 		t.Rows = append(t.Rows, []report.Cell{
 			{Text: l.Line},
@@ -293,7 +293,7 @@ func cpu(title string, list []moment) report.Chart {
 }
 
 func (r *Result) memory() report.Chart {
-	return report.Chart{Title: "Memory of the server", X: "seconds", Y: "MiB", Series: []report.Series{
+	return report.Chart{Title: "Server memory", X: "seconds", Y: "MiB", Series: []report.Series{
 		over(r.timeline, "resident", func(_, to moment) float64 { return float64(to.server.RSS) / (1 << 20) }),
 	}}
 }
@@ -301,12 +301,12 @@ func (r *Result) memory() report.Chart {
 func (r *Result) arrivals() report.Chart {
 	title := "Time to join"
 	if r.load.everybody {
-		title = "Time to the first media"
+		title = "Time to first media"
 	}
 	c := cumulative(title, "ms", 1e3, report.Series{Name: "first packet"}, r.joins, 1)
 	c.LogX = true
 	if len(r.pictures) > 0 {
-		p := cumulative("", "", 1e3, report.Series{Name: "first picture"}, r.pictures, 1)
+		p := cumulative("", "", 1e3, report.Series{Name: "first video frame"}, r.pictures, 1)
 		c.Series = append(c.Series, p.Series...)
 	}
 	return c
@@ -314,9 +314,9 @@ func (r *Result) arrivals() report.Chart {
 
 // turns shows whose time the joins took.
 func (r *Result) turns() report.Chart {
-	c := cumulative("Whose time a join takes", "ms", 1e3, report.Series{Name: "the server's"}, r.shares, 1)
+	c := cumulative("Join time by side", "ms", 1e3, report.Series{Name: "server"}, r.shares, 1)
 	c.LogX = true
-	c.Series = append(c.Series, cumulative("", "", 1e3, report.Series{Name: "the client's"}, r.others, 1).Series...)
+	c.Series = append(c.Series, cumulative("", "", 1e3, report.Series{Name: "client"}, r.others, 1).Series...)
 	return c
 }
 
@@ -330,5 +330,5 @@ func cumulative(title, unit string, scale float64, s report.Series, samples quan
 			s.Points = append(s.Points, report.Point{X: sorted[j] * scale, Y: 100 * float64(j+1) / float64(len(sorted))})
 		}
 	}
-	return report.Chart{Title: title, X: unit, Y: "% within", Series: []report.Series{s}}
+	return report.Chart{Title: title, X: unit, Y: "percentile", Series: []report.Series{s}}
 }

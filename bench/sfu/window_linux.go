@@ -108,7 +108,7 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 		result.sounds = append(result.sounds, v.sounds...)
 		v.mu.Unlock()
 		if n := v.seat.Receiving().Missed(); n > 0 {
-			r.tell("receiver %d: %d datagrams came too fast to be opened", i+1, n)
+			r.tell("receiver %d: %d datagrams arrived too fast to be decrypted", i+1, n)
 		}
 	}
 	for _, l := range r.lines {
@@ -121,10 +121,10 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 	}
 	result.LoadReachedRatio = float64(result.PacketsSent) / (r.load.rate() * result.DurationSeconds)
 	if result.LoadReachedRatio < reached {
-		r.tell("only %s of the load was reached: the machine has other things to do", percent(result.LoadReachedRatio))
+		r.tell("only %s of the requested load was achieved: the machine is overloaded", percent(result.LoadReachedRatio))
 	}
 	if result.Short() {
-		r.tell("only %s of what was sent was forwarded", percent(result.ForwardedRatio))
+		r.tell("only %s of the packets sent were forwarded", percent(result.ForwardedRatio))
 	}
 	return nil
 }

@@ -60,17 +60,17 @@ func control(_, _ string, c syscall.RawConn) error {
 func bare(c *net.UDPConn) (fd int, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
-		return -1, fmt.Errorf("bench: a socket of an end: %w", err)
+		return -1, fmt.Errorf("bench: open endpoint socket: %w", err)
 	}
 	var failed error
 	if err := raw.Control(func(n uintptr) { fd, failed = unix.FcntlInt(n, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
-		return -1, fmt.Errorf("bench: a socket of an end: %w", err)
+		return -1, fmt.Errorf("bench: open endpoint socket: %w", err)
 	}
 	if failed != nil {
-		return -1, fmt.Errorf("bench: a socket of an end: %w", failed)
+		return -1, fmt.Errorf("bench: open endpoint socket: %w", failed)
 	}
 	if err := c.Close(); err != nil {
-		return -1, errors.Join(fmt.Errorf("bench: a socket of an end: %w", err), unix.Close(fd))
+		return -1, errors.Join(fmt.Errorf("bench: open endpoint socket: %w", err), unix.Close(fd))
 	}
 	return fd, nil
 }
@@ -84,7 +84,7 @@ func newSeat(p *place, a addresses, i int, to netip.AddrPort) (*seat, error) {
 		conn, err = d.Dial("udp", to.String())
 	})
 	if err != nil {
-		return nil, fmt.Errorf("bench: a client's socket: %w", err)
+		return nil, fmt.Errorf("bench: open client socket: %w", err)
 	}
 	return &seat{
 		conn: conn.(*net.UDPConn), channel: uint16(0x4000 + i), in: make([]byte, 1500),
@@ -163,7 +163,7 @@ func (s *seat) ask(method stun.Method, setters ...stun.Setter) (*stun.Message, e
 			return nil, fmt.Errorf("bench: %s: %w", method, err)
 		}
 	}
-	return nil, fmt.Errorf("bench: %s: the server wants nonces without end", method)
+	return nil, fmt.Errorf("bench: %s: the server rejects every nonce", method)
 }
 
 // allocate gets a relayed address, and a channel from it to the peer.

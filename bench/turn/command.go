@@ -1,11 +1,15 @@
-// Package turn is the bench of the TURN relay: allocations, and packets of bound channels over UDP, from clients to a peer and back.
+// Package turn benchmarks the TURN relay: allocations, and ChannelData over UDP between clients and
+// a peer.
 //
-// It owns the load and the measure. It promises that what the server costs is read from the server's own process and nothing else;
-// that every packet is numbered and its order looked at; that every server is loaded by the same sockets in the same way; and that
-// nothing of it runs on when Run returns. As root it plays three machines, client, server and peer, in network namespaces of its own,
-// between which the stack of the kernel is gone through as between real ones; else everything is on loopback.
+// It guarantees that:
+//   - the server's cost is read from the server's process alone;
+//   - every packet is numbered and its order is checked;
+//   - every target server is loaded through the same sockets in the same way;
+//   - nothing is left running when Run returns.
 //
-// It does not simulate what clients send: packets have one size and come at a steady rate, flow after flow or in bursts of each.
+// As root it places client, server and peer in separate network namespaces, so that packets
+// traverse the kernel's network stack as between hosts; otherwise it uses loopback. Packets have
+// one size and a constant rate, interleaved across flows or in bursts per flow.
 package turn
 
 import (
@@ -80,19 +84,19 @@ const (
 func (c *Command) Validate() error {
 	switch {
 	case c.Clients < 1 || c.Clients > maxClients:
-		return fmt.Errorf("from one to %d clients", maxClients)
+		return fmt.Errorf("-clients must be between 1 and %d", maxClients)
 	case c.Allocations < 0 || c.Allocations > maxAllocations:
-		return fmt.Errorf("at most %d allocations", maxAllocations)
+		return fmt.Errorf("-allocations must be between 0 and %d", maxAllocations)
 	case c.Rate < 100 || c.Rate > maxRate:
-		return fmt.Errorf("from 100 to %d packets per second", maxRate)
+		return fmt.Errorf("-rate must be between 100 and %d", maxRate)
 	case c.Frames < 0 || c.Frames > maxFrames:
-		return fmt.Errorf("at most %d frames", maxFrames)
+		return fmt.Errorf("-frames must be between 0 and %d", maxFrames)
 	case c.Runs < 1 || c.Runs > maxRuns:
-		return fmt.Errorf("from one to %d runs", maxRuns)
+		return fmt.Errorf("-runs must be between 1 and %d", maxRuns)
 	case c.Duration < 100*time.Millisecond:
-		return errors.New("a tenth of a second at least")
+		return errors.New("-duration must be at least 100ms")
 	case slices.ContainsFunc(c.Sizes, func(n int) bool { return n < minSize || n > maxSize }):
-		return fmt.Errorf("payloads of %d to %d bytes", minSize, maxSize)
+		return fmt.Errorf("-sizes must be between %d and %d", minSize, maxSize)
 	}
 	return nil
 }
@@ -116,7 +120,7 @@ func (c *Command) subject(name string) (subject, error) {
 	case Coturn:
 		file, err := exec.LookPath("turnserver")
 		if err != nil {
-			return subject{}, fmt.Errorf("bench: coturn is not here (apt-get install coturn): %w", err)
+			return subject{}, fmt.Errorf("bench: coturn is not installed (apt-get install coturn): %w", err)
 		}
 		s.target, s.binary = Coturn, file
 	case "tcx", "xdp", "batch", "off":
@@ -167,13 +171,13 @@ func (r *Result) Text() string {
 	for _, s := range r.Servers {
 		fmt.Fprintf(&b, "%s, engine %s", s.Server, s.Engine)
 		if r.Allocations > 0 {
-			fmt.Fprintf(&b, ": %s and %s of CPU for an allocation with a channel, %.0f of them per second",
+			fmt.Fprintf(&b, ": %s and %s of CPU per allocation with one channel, %.0f allocations per second",
 				kilobytes(s.RSSPerAllocation), microseconds(s.ServerCPUNSPerAllocation), s.AllocationsPerSecond)
 		}
 		b.WriteString("\n")
 	}
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, "\nload\tserver\tpackets/s\tof the load\tlost\tserver µs/packet\tof it kernel\tends µs/packet\tlatency p50, p99\n")
+	fmt.Fprint(w, "\nload\tserver\tpackets/s\tload achieved\tlost\tserver µs/packet\tin kernel\tendpoint µs/packet\tlatency p50, p99\n")
 	for _, l := range r.Loads {
 		for i := range l.Servers {
 			s := &l.Servers[i]
@@ -187,7 +191,7 @@ func (r *Result) Text() string {
 	}
 	_ = w.Flush() // into memory
 	if f := r.Frames; f != nil {
-		fmt.Fprintf(&b, "\nframes without sockets: %.0f ns dropped where they arrive, %.0f ns relayed by XDP and dropped there, ×%.2f\n", f.DropNS, f.RelayNS, f.Ratio)
+		fmt.Fprintf(&b, "\nframes without sockets: %.0f ns dropped on arrival, %.0f ns relayed by XDP and then dropped, ×%.2f\n", f.DropNS, f.RelayNS, f.Ratio)
 	}
 	return b.String()
 }

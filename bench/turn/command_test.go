@@ -67,7 +67,7 @@ func TestPage(t *testing.T) {
 		t.Errorf("too much memory is marked %v", mark)
 	}
 	r.Frames = &Frames{Frames: 1, DropNS: 200, RelayNS: 600, Ratio: 3}
-	if mark := r.Page().Tables[1].Rows[1][1].Mark; mark != report.Bad || !strings.Contains(r.Text(), "600 ns relayed by XDP and dropped there, ×3.00") {
+	if mark := r.Page().Tables[1].Rows[1][1].Mark; mark != report.Bad || !strings.Contains(r.Text(), "600 ns relayed by XDP and then dropped, ×3.00") {
 		t.Errorf("a dear relay is marked %v", mark)
 	}
 	r.Frames = nil

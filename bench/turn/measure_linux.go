@@ -72,7 +72,7 @@ func measure(ctx context.Context, c *Command, subjects []subject, tell func(form
 	}
 	if c.Frames > 0 && !c.Loopback {
 		if r.result.Frames, err = frames(ctx, c.Frames); err != nil {
-			tell("no frames without sockets: %v", err)
+			tell("skipping the XDP frame measurement: %v", err)
 		}
 	}
 	return r.result, ctx.Err()
@@ -193,7 +193,7 @@ func (r *run) memory(ctx context.Context, i int) (err error) {
 	out.AllocationsPerSecond = n / took.Seconds()
 	out.RSSPerAllocation = float64(after.RSS-before.RSS) / n
 	out.ServerCPUNSPerAllocation = float64(ranThen-ran) / n
-	r.tell("%s: %s an allocation", out.Server, kilobytes(out.RSSPerAllocation))
+	r.tell("%s: %s per allocation", out.Server, kilobytes(out.RSSPerAllocation))
 	return nil
 }
 

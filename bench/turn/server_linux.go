@@ -77,7 +77,7 @@ func start(ctx context.Context, p *place, a addresses, what subject, number int)
 		}
 	}
 	if out.engine == "" {
-		return nil, errors.Join(errors.New("bench: the server does not say what relays"), s.Stop())
+		return nil, errors.Join(errors.New("bench: the server does not report its relay engine"), s.Stop())
 	}
 	return out, nil
 }

@@ -1,13 +1,14 @@
-// Command rig serves a meeting on two media nodes to real browsers, and moves it from one to the other when it is told to:
-// web/e2e/handover.test.mjs drives it.
+// Command rig serves a meeting on two media nodes to real browsers and moves it between them on
+// request. web/e2e/handover.test.mjs drives it.
 //
-//	GET  /                      the page: ?room=ID&name=NAME
-//	POST /handover?mode=MODE    planned or crash; the answer is a failover.Report
-//	POST /client?name=NAME      brings a pion client in, which talks and shows
-//	GET  /client                what the pion clients have received
-//	GET  /offers                how many offers each participant got
+//	GET  /                      the test page: ?room=ID&name=NAME
+//	POST /handover?mode=MODE    planned or crash; the response is a failover.Report
+//	POST /client?name=NAME      adds a pion client that publishes audio and video
+//	GET  /client                reception statistics of the pion clients
+//	GET  /offers                the number of offers sent to each participant
 //
-// It prints one line of JSON with its addresses and runs until it is interrupted. It is a test rig: who reaches its port commands it.
+// It prints its addresses as one line of JSON and runs until it is interrupted. It has no
+// authentication and is for tests only.
 package main
 
 import (

@@ -1,8 +1,7 @@
-// Package child starts servers as child processes, so that what they cost can be read from their own entries in /proc, and nothing
-// of the load counts as theirs.
+// Package child starts servers as child processes, so that their resource use can be read from
+// /proc separately from the load generator's.
 //
-// It owns the process and its folder, which it makes and removes. It promises that Stop returns when the process is gone. It
-// does not know what the load is.
+// It creates and removes each server's directory. Stop returns after the process has exited.
 package child
 
 import (

@@ -1,9 +1,11 @@
-// Package netns runs a program again inside a network namespace of its own, for servers that will not talk over loopback addresses.
+// Package netns re-executes a program in a new network namespace, for servers that do not use
+// loopback addresses.
 //
-// It owns nothing outside of that namespace, which goes when the program ends. Inside there are a loopback device and one address of
-// the range for benchmarks (RFC 2544 appendix C.2.2), on an end of a veth pair; traffic to it stays in the kernel as loopback's does.
+// The namespace ends with the program. It contains a loopback device and a veth pair with one
+// address from the benchmarking range (RFC 2544 appendix C.2.2); traffic to that address stays in
+// the kernel.
 //
-// For loads that are to cross a wire there is Machine: several namespaces within one program, and lines between them.
+// For traffic that must cross a link, Machine creates several connected namespaces in one program.
 package netns
 
 import (

@@ -1,5 +1,4 @@
-// Package proc reads what a process has cost, from Linux's /proc. It owns the parsing of those files; what the figures mean for a
-// bench is the bench's.
+// Package proc reads the CPU and memory use of a process from Linux's /proc.
 package proc
 
 import (
@@ -47,7 +46,7 @@ func Of(pid int) (Usage, error) {
 	return u, err
 }
 
-var errFormat = errors.New("bench: a file of /proc that this version cannot read")
+var errFormat = errors.New("bench: unsupported file format in /proc")
 
 // parseStat is proc_pid_stat(5): the name in parentheses may hold anything, and utime and stime are fields 14 and 15.
 func parseStat(text []byte) (Usage, error) {

@@ -1,4 +1,5 @@
-// Package quantile sorts samples and says what most of them are. It keeps every sample: benches have thousands, not millions.
+// Package quantile computes quantiles by sorting. It keeps every sample, which suits thousands of
+// samples, not millions.
 package quantile
 
 import "slices"

@@ -1,5 +1,5 @@
-// Package report writes what a bench has found as one HTML page: figures in a table, charts as inline SVG. The page is whole in
-// itself: no script, no font, no picture, nothing that a browser would fetch.
+// Package report writes benchmark results as one self-contained HTML page with tables and inline
+// SVG charts. The page loads no scripts, fonts or images.
 package report
 
 import (

@@ -1,7 +1,7 @@
-// Package sink is the receiving end of a load generator: sockets that one thread empties, and an account of what came in by each,
-// made from clear headers.
+// Package sink is the receiving side of a load generator: one thread drains all sockets and keeps
+// statistics from the cleartext RTP headers.
 //
-// It promises that every sequence number is accounted for, that arrival is the kernel's time stamp, and that nearly all media stays
-// in it: pion, behind it, opens one packet in fifty, and of pictures all before the first key frame. It does not know
-// what server is at the other end.
+// Every sequence number is accounted for, and arrival times are kernel timestamps. Only one packet
+// in fifty, and all video packets before the first key frame, are passed on to pion for decryption.
+// The package is independent of the server under test.
 package sink

@@ -149,7 +149,7 @@ func (c *connection) await(ctx context.Context) error {
 	case <-c.connected:
 		return nil
 	case <-c.failed:
-		return errors.New("bench: no way to the server was found, or DTLS failed")
+		return errors.New("bench: ICE or DTLS failed")
 	case <-ctx.Done():
 		return fmt.Errorf("bench: connect: %w", ctx.Err())
 	}

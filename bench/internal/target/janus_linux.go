@@ -65,13 +65,13 @@ type janusServer struct {
 
 func startJanus(ctx context.Context, c Config) (Server, error) {
 	if c.Profile != "" {
-		return nil, errors.New("bench: Janus takes no profiles of itself")
+		return nil, errors.New("bench: Janus does not support CPU profiles")
 	}
 	if err := Missing(Janus); err != nil {
 		return nil, err
 	}
 	if !netns.Inside() {
-		return nil, errors.New("bench: Janus does not talk over loopback: run it in a network namespace")
+		return nil, errors.New("bench: Janus does not use loopback addresses: run it in a network namespace")
 	}
 	i := slices.IndexFunc(janusFolders, func(dir string) bool {
 		_, err := os.Stat(dir)
@@ -143,7 +143,9 @@ func (s *janusServer) PID() int { return s.Process.PID }
 func (s *janusServer) Local() netip.Addr { return netns.Address }
 
 // Profile implements Server.
-func (s *janusServer) Profile() error { return errors.New("bench: Janus takes no profiles of itself") }
+func (s *janusServer) Profile() error {
+	return errors.New("bench: Janus does not support CPU profiles")
+}
 
 // Open implements Server.
 func (s *janusServer) Open(ctx context.Context) (Room, error) {
@@ -400,7 +402,7 @@ func (j *janusSession) request(ctx context.Context, m map[string]any) (janusRepl
 	select {
 	case reply, ok := <-waiting:
 		if !ok {
-			return reply, errors.New("bench: Janus has hung up")
+			return reply, errors.New("bench: Janus closed the connection")
 		}
 		if reason := reply.Error.Reason + reply.Plugin.Data.Error; reason != "" {
 			return reply, fmt.Errorf("bench: Janus refuses %v: %s", m["body"], reason)

@@ -36,7 +36,7 @@ func newPair(ctx context.Context, cfg SeatConfig, signal signaling) (_ *pair, er
 		}
 	}()
 	if cfg.Publish.Simulcast {
-		return nil, errors.New("bench: the peers are sent one layer")
+		return nil, errors.New("bench: simulcast is not supported for this target")
 	}
 	if cfg.Publish.None() {
 		return p, nil
@@ -97,7 +97,7 @@ func (p *pair) Pictures() Outlet {
 // Receive implements Seat.
 func (p *pair) Receive(ctx context.Context) (streams int, err error) {
 	if p.in != nil {
-		return 0, errors.New("bench: this seat receives already")
+		return 0, errors.New("bench: this participant is already subscribed")
 	}
 	if p.in, err = connect(p.cfg); err != nil {
 		return 0, err

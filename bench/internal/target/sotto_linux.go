@@ -45,7 +45,7 @@ type ticket struct{ URL, Cert, Media, Room, Host string }
 func Ticket(r Room) (string, error) {
 	own, ok := r.(*sottoRoom)
 	if !ok || own.cert == "" {
-		return "", errors.New("bench: rooms of this server are for one process")
+		return "", errors.New("bench: this target does not support publishers in a separate process")
 	}
 	text, err := json.Marshal(ticket{URL: own.at.url, Cert: own.cert, Media: own.at.media.String(), Room: own.meeting.Room, Host: own.meeting.HostToken})
 	return string(text), err

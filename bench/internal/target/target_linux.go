@@ -1,9 +1,9 @@
-// Package target puts different media servers behind one face, so that one load generator can load them all: Sotto by its signaling,
-// the plain pion SFU of bench/peer by its few HTTP requests, Janus by the videoroom API over WebSocket.
+// Package target gives the load generator one interface to several media servers: Sotto through its
+// signaling protocol, the pion SFU of bench/peer through HTTP, and Janus through the videoroom API
+// over WebSocket. It works on Linux only.
 //
-// It owns the servers' processes and the signaling with them. It promises that each server is a process of its own whose PID is the
-// one to be measured, that it offers every server the same media over the same kind of socket, and that Stop returns when the process
-// is gone. It measures nothing. Linux only.
+// Each server is a separate process, whose PID is the one to measure. Every server is offered the
+// same media over the same kind of socket. Stop returns after the process has exited.
 package target
 
 import (
@@ -117,7 +117,7 @@ func Start(ctx context.Context, c Config) (Server, error) {
 	case Janus:
 		return startJanus(ctx, c)
 	}
-	return nil, fmt.Errorf("bench: no server is called %q", c.Name)
+	return nil, fmt.Errorf("bench: unknown target %q", c.Name)
 }
 
 // Missing says what has to be installed or done before a server can be started; nil: nothing.

@@ -1,5 +1,5 @@
-// Package terminal is what a bench sees of the outside: where results go, and where progress does. It belongs to the benches' root,
-// which parts may not import.
+// Package terminal holds the writers for a benchmark's results and progress messages. It is
+// separate from package bench because the benchmarks may not import their parent.
 package terminal
 
 import "io"

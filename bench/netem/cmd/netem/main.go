@@ -1,12 +1,12 @@
-// Command netem runs a proxy of package netem, for browsers and whatever else is not Go:
+// Command netem runs the proxy of package netem for browsers and other programs:
 //
 //	go run ./bench/netem/cmd/netem -to 198.18.0.1:8443 -listen 198.18.0.1:9443 -seed 7 -script '0s both delay=20ms; 10s down rate=300k; 30s clear'
 //
-// It prints one line of JSON with its addresses and runs until it is interrupted. With -control it is told more over HTTP, on
-// loopback only, as who reaches that port commands it:
+// It prints its addresses as one line of JSON and runs until it is interrupted. With -control it
+// serves an HTTP API, on loopback only because the API has no authentication:
 //
-//	POST /script?seed=N  the timeline in the body plays from now on, with all chance begun anew if a seed is given; see netem.ParseScript
-//	GET  /stats          a netem.Report
+//	POST /script?seed=N  plays the script in the body (see netem.ParseScript); a seed restarts the random sequences
+//	GET  /stats          returns a netem.Report
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command page writes a report that something else than Go has measured: a report.Page as JSON on standard input becomes HTML on
-// standard output. The browser tests use it.
+// Command page renders a report.Page, given as JSON on standard input, as HTML on standard output.
+// The browser tests use it for their reports.
 package main
 
 import (
