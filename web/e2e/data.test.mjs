@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, firefox, Server, until } from './lab.mjs'
+import { selected } from './suites.mjs'
 
 const server = new Server('')
 let cr
@@ -113,7 +114,7 @@ test('two pages exchange messages', { timeout: 120_000 }, async () => {
     return out.sort((a, b) => a - b)
   })
   console.log(`round trip Chromium - server - Firefox and back: median ${trips[30].toFixed(1)} ms, 95 % ${trips[57].toFixed(1)} ms`)
-  assert.ok(trips[30] < 250, `median ${trips[30]} ms`)
+  if (selected('timing')) assert.ok(trips[30] < 250, `median ${trips[30]} ms`)
   await ann.do(() => window.mine.chat.close())
   await until('Ben hears of the close', () => ben.do(() => window.ended.includes('chat')))
 })

@@ -70,7 +70,7 @@ test('who comes later sees it, in Japanese too', { timeout: 60_000 }, async () =
 test('the files play, and audio and video are placed by sender reports', { timeout: 90_000 }, async () => {
   for (const p of [ann, ben]) await p.do(() => { window.seen.draws = [] })
   await new Promise((resolve) => setTimeout(resolve, 6000)) // of meeting
-  const told = ben.meets('.notice', 'ended')
+  const told = ben.meets('.notice', 'Recording stopped')
   const stop = Date.now()
   await record(ann)
   for (const p of [ann, ben]) await until(`${p.name} sees the mark go`, async () => !(await mark(p)))

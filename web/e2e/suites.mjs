@@ -23,7 +23,7 @@ export const suites = {
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   screens: ['screens.test.mjs'],
   // make bench
-  timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'cpu.test.mjs'],
+  timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }
 
 /** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */
