@@ -6,15 +6,17 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
 // annex is a socket of the library's that no client sees. The library knows an allocation by the 5-tuple of its client and makes one
 // for each; what this server has beyond that has a made-up 5-tuple here: the second relayed address of a client that wants both
 // families (RFC 8656 §7.2), and allocations that move with their client (RFC 8016).
 type annex struct {
+	pionturn.NoDeadlines
+
 	server *Server
 	queue  chan queued
 	closed chan struct{}
@@ -95,15 +97,6 @@ func (x *annex) Close() error {
 	x.once.Do(func() { close(x.closed) })
 	return nil
 }
-
-// SetDeadline implements net.PacketConn; the library sets none.
-func (x *annex) SetDeadline(time.Time) error { return nil }
-
-// SetReadDeadline implements net.PacketConn; the library sets none.
-func (x *annex) SetReadDeadline(time.Time) error { return nil }
-
-// SetWriteDeadline implements net.PacketConn; the library sets none.
-func (x *annex) SetWriteDeadline(time.Time) error { return nil }
 
 // madeUp are the 5-tuples of a client's allocations that are being made: a request that is repeated must not make more.
 type madeUp struct{ first, second key }
@@ -229,7 +222,7 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 			if t != attrXORPeerAddress {
 				return true
 			}
-			p, _ := parseXORAddress(v, m.Tx)
+			p, _ := m.ParseXORAddress(v)
 			fits := is6(a) == p.Addr().Unmap().Is6()
 			mine = mine || fits
 			return fits

@@ -2,7 +2,6 @@ package turn
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"net/netip"
 
 	"github.com/sotto-edge/sotto/internal/stun"
@@ -89,57 +88,41 @@ var inBindings = map[stun.AttrType]bool{
 // cookie is the magic cookie (RFC 8489 §5).
 const cookie = 0x2112A442
 
-// message is one that is being written.
+// message is a complete STUN message to which attributes can be appended.
 type message []byte
 
 func newMessage(t stun.Type, tx stun.TxID) message {
-	m := make(message, stun.HeaderLen, 256)
-	binary.BigEndian.PutUint16(m, uint16(t))
-	binary.BigEndian.PutUint32(m[4:], cookie)
-	copy(m[8:], tx[:])
-	return m
+	b := stun.Append(make([]byte, 0, 256), t, tx)
+	return b.End(nil, false)
 }
 
 func (m message) add(t stun.AttrType, value []byte) message {
-	m = binary.BigEndian.AppendUint16(m, uint16(t))
-	m = binary.BigEndian.AppendUint16(m, uint16(len(value)))
-	m = append(m, value...)
-	for len(m)%4 != 0 {
-		m = append(m, 0)
-	}
-	binary.BigEndian.PutUint16(m[2:], uint16(len(m)-stun.HeaderLen))
-	return m
+	b := stun.Extend(m)
+	b.Attr(t, value)
+	return b.End(nil, false)
 }
 
-func (m message) errorCode(code int) message {
-	return m.add(stun.AttrErrorCode, append([]byte{0, 0, byte(code / 100), byte(code % 100)}, reasons[code]...))
+func (m message) addXORAddress(t stun.AttrType, a netip.AddrPort) message {
+	b := stun.Extend(m)
+	b.XORAddress(t, a)
+	return b.End(nil, false)
 }
 
-// bareError is errorCode without words, for strangers.
-func (m message) bareError(code int) message {
-	return m.add(stun.AttrErrorCode, []byte{0, 0, byte(code / 100), byte(code % 100)})
+func (m message) errorCode(code int) message { return m.errorWithReason(code, reasons[code]) }
+
+// bareError omits the reason phrase, which keeps responses to unauthenticated sources short.
+func (m message) bareError(code int) message { return m.errorWithReason(code, "") }
+
+func (m message) errorWithReason(code int, reason string) message {
+	b := stun.Extend(m)
+	b.ErrorCode(code, reason)
+	return b.End(nil, false)
 }
 
-// fingerprint closes a message (RFC 8489 §14.7).
+// fingerprint appends FINGERPRINT, which must be the last attribute (RFC 8489 §14.7).
 func (m message) fingerprint() message {
-	binary.BigEndian.PutUint16(m[2:], uint16(len(m)+8-stun.HeaderLen))
-	sum := crc32.ChecksumIEEE(m) ^ 0x5354554E
-	return m.add(stun.AttrFingerprint, binary.BigEndian.AppendUint32(nil, sum))
-}
-
-// xorAddress is the value of XOR-MAPPED-ADDRESS and its like (RFC 8489 §14.2).
-func xorAddress(a netip.AddrPort, tx stun.TxID) []byte {
-	ip := a.Addr().Unmap()
-	family := byte(1)
-	if ip.Is6() {
-		family = 2
-	}
-	out := binary.BigEndian.AppendUint16([]byte{0, family}, a.Port()^uint16(cookie>>16))
-	mask := append(binary.BigEndian.AppendUint32(nil, cookie), tx[:]...)
-	for i, b := range ip.AsSlice() {
-		out = append(out, b^mask[i])
-	}
-	return out
+	b := stun.Extend(m)
+	return b.End(nil, true)
 }
 
 // plainAddress is the value of ALTERNATE-SERVER (RFC 8489 §14.1).
@@ -149,20 +132,6 @@ func plainAddress(a netip.AddrPort) []byte {
 		out[1] = 2
 	}
 	return append(out, a.Addr().AsSlice()...)
-}
-
-// parseXORAddress is the inverse of xorAddress.
-func parseXORAddress(v []byte, tx stun.TxID) (netip.AddrPort, bool) {
-	if len(v) != 8 && len(v) != 20 || v[1] != 1 && v[1] != 2 || (v[1] == 1) != (len(v) == 8) {
-		return netip.AddrPort{}, false
-	}
-	mask := append(binary.BigEndian.AppendUint32(nil, cookie), tx[:]...)
-	ip := make([]byte, len(v)-4)
-	for i := range ip {
-		ip[i] = v[4+i] ^ mask[i]
-	}
-	a, _ := netip.AddrFromSlice(ip)
-	return netip.AddrPortFrom(a, binary.BigEndian.Uint16(v[2:])^uint16(cookie>>16)), true
 }
 
 // attributes calls f with each attribute of a parsed message up to those that close it.

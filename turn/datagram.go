@@ -5,9 +5,9 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"time"
 
 	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
 // mtu is the largest frame that is taken.
@@ -15,6 +15,8 @@ const mtu = 2048
 
 // datagrams is a UDP port as the library sees it. One goroutine of the library's reads it.
 type datagrams struct {
+	pionturn.NoDeadlines
+
 	server *Server
 	socket Socket
 	local  net.Addr
@@ -87,15 +89,6 @@ func (d *datagrams) LocalAddr() net.Addr { return d.local }
 
 // Close implements net.PacketConn.
 func (d *datagrams) Close() error { return d.socket.Close() }
-
-// SetDeadline implements net.PacketConn; the library sets none.
-func (d *datagrams) SetDeadline(time.Time) error { return nil }
-
-// SetReadDeadline implements net.PacketConn; the library sets none.
-func (d *datagrams) SetReadDeadline(time.Time) error { return nil }
-
-// SetWriteDeadline implements net.PacketConn; the library sets none.
-func (d *datagrams) SetWriteDeadline(time.Time) error { return nil }
 
 // Listen opens a UDP port at one address of this host, so that answers leave from where they were asked.
 func Listen(addr netip.AddrPort) (Socket, error) {

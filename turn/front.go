@@ -106,7 +106,7 @@ func (s *Server) binding(m *stun.Message, raw []byte, from source) []byte {
 		a = newMessage(stun.NewType(stun.MethodBinding, stun.ClassError), m.Tx).bareError(codeUnknownAttribute)
 		a = a.add(stun.AttrUnknownAttributes, unknown)
 	} else {
-		a = a.add(stun.AttrXORMappedAddress, xorAddress(from.client, m.Tx))
+		a = a.addXORAddress(stun.AttrXORMappedAddress, from.client)
 	}
 	if m.HasFingerprint() {
 		a = a.fingerprint()
@@ -127,7 +127,7 @@ func (s *Server) indication(m *stun.Message, raw []byte, from source) []byte {
 	}
 	if other := a.other.Load(); other != nil {
 		if v, ok := m.Attr(attrXORPeerAddress); ok {
-			if p, ok := parseXORAddress(v, m.Tx); ok && p.Addr().Unmap().Is6() != is6(a) {
+			if p, ok := m.ParseXORAddress(v); ok && p.Addr().Unmap().Is6() != is6(a) {
 				a = other
 			}
 		}
@@ -179,7 +179,7 @@ func (s *Server) asIndication(b []byte, k key) []byte {
 		return nil
 	}
 	m := newMessage(stun.NewType(methodSend, stun.ClassIndication), stun.TxID{})
-	return m.add(attrXORPeerAddress, xorAddress(to, stun.TxID{})).add(attrData, b[4:4+binary.BigEndian.Uint16(b[2:])])
+	return m.addXORAddress(attrXORPeerAddress, to).add(attrData, b[4:4+binary.BigEndian.Uint16(b[2:])])
 }
 
 // challenge asks for credentials (RFC 8489 §9.2.4), with no more than what must be in it: anybody gets one, and it is longer than
@@ -283,7 +283,7 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 	broken := false
 	attributes(raw, func(t stun.AttrType, v []byte) {
 		if t == attrXORPeerAddress {
-			p, ok := parseXORAddress(v, m.Tx)
+			p, ok := m.ParseXORAddress(v)
 			broken = broken || !ok
 			addresses = append(addresses, netip.AddrPortFrom(p.Addr().Unmap(), p.Port()))
 		}
@@ -490,12 +490,7 @@ func (s *Server) sign(m *stun.Message, raw []byte, r *request, family []byte, ke
 	if family != nil {
 		out = out.add(attrRequestedAddressFamily, family)
 	}
-	nonce := s.inner.nonce()
-	if nonce == nil {
-		return nil // the server closes
-	}
-	out = out.add(stun.AttrUsername, []byte(r.realm.id(r.user))).add(stun.AttrRealm, []byte(s.cfg.Auth.Realm())).add(stun.AttrNonce, nonce)
-	return s.inner.key.Seal(out, auth.SHA1Integrity)
+	return s.signer.Sign(out, r.realm.id(r.user), s.cfg.Auth.Realm())
 }
 
 // begin remembers the request that the library is at work on, done forgets it.
@@ -554,7 +549,8 @@ func (s *Server) compose(m *stun.Message, last []byte, r *request, k key, succes
 	attributes(body, func(t stun.AttrType, v []byte) {
 		switch {
 		case t == stun.AttrXORMappedAddress:
-			v = xorAddress(r.client, r.tx)
+			a = a.addXORAddress(t, r.client)
+			return
 		case t == attrReservationToken && !r.reserves: // the library makes one for any even port
 			return
 		}

@@ -37,7 +37,7 @@ func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) {
 		var tx stun.TxID
 		_, _ = rand.Read(tx[:]) // never fails (crypto/rand)
 		m := newMessage(stun.NewType(methodData, stun.ClassIndication), tx)
-		at.port.deliver(m.add(attrXORPeerAddress, xorAddress(from, tx)).add(attrData, b), at.path)
+		at.port.deliver(m.addXORAddress(attrXORPeerAddress, from).add(attrData, b), at.path)
 		return
 	}
 	f := binary.BigEndian.AppendUint16(s.frame[:0], number) // RFC 8656 §12.4

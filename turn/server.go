@@ -18,6 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
@@ -26,7 +27,7 @@ type Server struct {
 	cfg       Config
 	log       *slog.Logger
 	realms    []*realm // the first is that of who names none
-	inner     *inner
+	signer    *pionturn.Signer
 	annex     *annex
 	frame     []byte // FromMedia's
 	strangers *policy.Strangers
@@ -75,7 +76,7 @@ func New(cfg Config) (s *Server, err error) {
 	}
 	l := cfg.Limits
 	s = &Server{
-		cfg: cfg, log: cfg.Log, inner: newInner(),
+		cfg: cfg, log: cfg.Log, signer: pionturn.NewSigner(),
 		strangers: policy.NewStrangers(l.SourceRequests, l.Requests, maxSources),
 		known:     policy.NewStrangers(10*l.SourceRequests, 10*l.Requests, maxSources),
 		table:     newTable(),
@@ -91,7 +92,7 @@ func New(cfg Config) (s *Server, err error) {
 		Realm: cfg.Auth.Realm(), StrictAddressFamily: true, InboundMTU: mtu, PermissionTimeout: permissionLife, ChannelBindTimeout: channelLife,
 		LoggerFactory: &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled},
 		AuthHandler: func(ra *pion.RequestAttributes) (string, []byte, bool) {
-			return ra.Username, s.inner.secret, true // the front has authenticated it
+			return ra.Username, s.signer.Secret(), true // the front has authenticated it
 		},
 		EventHandler: s.events(),
 	}
@@ -99,7 +100,7 @@ func New(cfg Config) (s *Server, err error) {
 		a, _ := netip.AddrFromSlice(ip)
 		return slices.ContainsFunc(s.realms, func(r *realm) bool { return r.Peers.Addr(a.Unmap()) })
 	}
-	for _, x := range []net.PacketConn{s.inner, s.annex} {
+	for _, x := range []net.PacketConn{s.signer, s.annex} {
 		pc.PacketConnConfigs = append(pc.PacketConnConfigs, pion.PacketConnConfig{PacketConn: x, RelayAddressGenerator: relays{s}, PermissionHandler: permit})
 	}
 	for _, x := range cfg.Sockets {

@@ -30,6 +30,16 @@ func Append(dst []byte, typ Type, tx TxID) Builder {
 	return b
 }
 
+// Extend continues the message that msg holds from its first byte.
+func Extend(msg []byte) Builder { return Builder{buf: msg} }
+
+// Attr writes an attribute with the given value.
+func (b *Builder) Attr(t AttrType, value []byte) {
+	b.attr(t, len(value))
+	b.buf = append(b.buf, value...)
+	b.pad(len(value))
+}
+
 // Username writes the USERNAME (RFC 8489 §14.3): "<ufrag of the receiver>:<ufrag of the
 // sender>" in an ICE check.
 func (b *Builder) Username(name string) { b.text(AttrUsername, name) }
@@ -38,13 +48,16 @@ func (b *Builder) Username(name string) { b.text(AttrUsername, name) }
 func (b *Builder) Software(text string) { b.text(AttrSoftware, text) }
 
 // XORMappedAddress writes where a request came from (RFC 8489 §14.2).
-func (b *Builder) XORMappedAddress(a netip.AddrPort) {
+func (b *Builder) XORMappedAddress(a netip.AddrPort) { b.XORAddress(AttrXORMappedAddress, a) }
+
+// XORAddress writes an attribute in the format of XOR-MAPPED-ADDRESS.
+func (b *Builder) XORAddress(t AttrType, a netip.AddrPort) {
 	addr := a.Addr().Unmap()
 	port := a.Port() ^ magicCookie>>16
 	cookieAndTx := b.buf[b.start+4 : b.start+HeaderLen]
 	if addr.Is4() {
 		v := addr.As4()
-		b.attr(AttrXORMappedAddress, 4+len(v))
+		b.attr(t, 4+len(v))
 		b.buf = append(b.buf, 0, familyIPv4, byte(port>>8), byte(port))
 		for i, x := range v {
 			b.buf = append(b.buf, x^cookieAndTx[i])
@@ -52,7 +65,7 @@ func (b *Builder) XORMappedAddress(a netip.AddrPort) {
 		return
 	}
 	v := addr.As16()
-	b.attr(AttrXORMappedAddress, 4+len(v))
+	b.attr(t, 4+len(v))
 	b.buf = append(b.buf, 0, familyIPv6, byte(port>>8), byte(port))
 	for i, x := range v {
 		b.buf = append(b.buf, x^cookieAndTx[i])

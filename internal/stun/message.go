@@ -171,8 +171,15 @@ func (m *Message) Software() ([]byte, bool) { return m.Attr(AttrSoftware) }
 // XORMappedAddress returns the address the peer saw us at (RFC 8489 §14.2). IPv4 addresses
 // come unmapped.
 func (m *Message) XORMappedAddress() (netip.AddrPort, bool) {
-	v, ok := m.Attr(AttrXORMappedAddress)
-	if !ok || len(v) < 4 {
+	v, _ := m.Attr(AttrXORMappedAddress)
+	a, ok := m.ParseXORAddress(v)
+	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()), ok
+}
+
+// ParseXORAddress decodes an attribute value of this message that has the format of
+// XOR-MAPPED-ADDRESS. An IPv4-mapped address stays mapped.
+func (m *Message) ParseXORAddress(v []byte) (netip.AddrPort, bool) {
+	if len(v) < 4 {
 		return netip.AddrPort{}, false
 	}
 	port := binary.BigEndian.Uint16(v[2:]) ^ magicCookie>>16
@@ -188,7 +195,7 @@ func (m *Message) XORMappedAddress() (netip.AddrPort, bool) {
 		for i := range a { // the cookie and the transaction id stand side by side in the header
 			a[i] ^= m.raw[4+i]
 		}
-		return netip.AddrPortFrom(netip.AddrFrom16(a).Unmap(), port), true
+		return netip.AddrPortFrom(netip.AddrFrom16(a), port), true
 	}
 	return netip.AddrPort{}, false
 }

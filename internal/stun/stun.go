@@ -1,4 +1,4 @@
-// Package stun parses and writes STUN Binding messages for ICE connectivity checks.
+// Package stun parses and writes STUN messages for ICE connectivity checks and for TURN.
 //
 // Start with [Message.Parse] and [Append]. The package covers the wire format of RFC 8489 (header,
 // attributes, short-term integrity, fingerprint), the ICE attributes of RFC 8445 §7.1, and the
@@ -10,8 +10,8 @@
 //   - Parsing, verifying and appending do not allocate.
 //
 // The package tracks no transactions and sends nothing: retransmission, roles and credential lookup
-// belong to sfu/transport. Long-term credentials, TURN methods and RFC 3489 messages without the
-// magic cookie are out of scope.
+// belong to sfu/transport, and long-term credentials and the TURN methods to package turn. RFC 3489
+// messages without the magic cookie are not supported.
 package stun
 
 // HeaderLen is the length of the fixed STUN header (RFC 8489 §5).
