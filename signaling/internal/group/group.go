@@ -41,28 +41,12 @@ const (
 	Occurrences
 )
 
-// member is a participant whose client supports end-to-end encryption.
-type member struct {
-	id         string
-	keyPackage string // waiting to be added; empty otherwise
-	hasLeaf    bool
-	keyed      bool // it has been able to use the media
-	connected  bool
-	stalled    bool // missed a deadline and has sent nothing since
-	demerits   int  // commits of its making that others rejected, and Adds that it refused
-	refusals   int  // times that its current KeyPackage was refused
-	ackedStep  int64
-}
-
-// responsive reports whether the member is worth waiting for.
-func (m *member) responsive() bool { return m.connected && !m.stalled }
-
 // Group is the end-to-end encryption state of one meeting.
 type Group struct {
+	roster
 	out      Outbox
 	policy   Policy
-	reserved Policy    // about to be applied; zero if none is
-	members  []*member // in the order of joining
+	reserved Policy // about to be applied; zero if none is
 	causes   []cause
 
 	commits    sequencer
@@ -81,6 +65,7 @@ const maxCauses = 16
 // New returns the Group of a meeting without participants.
 func New(policy Policy, out Outbox) *Group {
 	g := &Group{out: out, policy: policy}
+	g.commits = sequencer{roster: &g.roster, out: out, paused: policy.Level == wire.EncryptionOff}
 	g.transition = transition{step: 1, phase: wire.PhaseExecute, settled: true, fallback: g.listCauses()}
 	return g
 }
@@ -157,9 +142,11 @@ func (g *Group) RemoveCause(key string, now time.Time) {
 
 // Advance does what is due. It may be called at any time.
 func (g *Group) Advance(now time.Time) {
-	g.expireTasks(now)
+	g.commits.expireTasks(now)
 	g.advanceTransition(now)
-	g.orderCommit(now)
+	if g.transition.settled {
+		g.commits.orderCommit(now)
+	}
 }
 
 // Deadline returns when Advance is due next; the zero time if it is not.
@@ -167,36 +154,7 @@ func (g *Group) Deadline() time.Time {
 	if !g.transition.settled {
 		return earliest(g.transition.deadline, g.commits.taskDeadline)
 	}
-	return g.commitDeadline()
-}
-
-func (g *Group) find(id string) *member {
-	for _, m := range g.members {
-		if m.id == id {
-			return m
-		}
-	}
-	return nil
-}
-
-// sender returns the member that a request came from, which is thereby no longer stalled.
-func (g *Group) sender(id string) (*member, *wire.Error) {
-	m := g.find(id)
-	if m == nil {
-		return nil, &wire.Error{Code: wire.Conflict, Message: "the client did not declare e2ee in join"}
-	}
-	m.stalled = false
-	return m, nil
-}
-
-func (g *Group) selectIDs(keep func(*member) bool) []string {
-	var ids []string
-	for _, m := range g.members {
-		if keep(m) {
-			ids = append(ids, m.id)
-		}
-	}
-	return ids
+	return g.commits.commitDeadline()
 }
 
 func (g *Group) listCauses() []wire.FallbackCause {

@@ -53,6 +53,7 @@ func (g *Group) CancelPolicy() { g.reserved = Policy{} }
 func (g *Group) ApplyPolicy(now time.Time) {
 	before := g.policy
 	g.policy, g.reserved = g.reserved, Policy{}
+	g.commits.paused = g.policy.Level == wire.EncryptionOff
 	switch {
 	case g.policy == before:
 		return
@@ -62,7 +63,7 @@ func (g *Group) ApplyPolicy(now time.Time) {
 		g.announce()
 	}
 	if g.policy.Required() != before.Required() || g.policy.ZeroTrust != before.ZeroTrust {
-		g.restart(wire.ResetPolicy, now)
+		g.commits.restart(wire.ResetPolicy, now)
 	}
 	g.Advance(now)
 }

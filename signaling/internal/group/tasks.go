@@ -7,64 +7,53 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-func (g *Group) exists() bool {
-	return slices.ContainsFunc(g.members, func(m *member) bool { return m.hasLeaf })
-}
-
-func (g *Group) hasJoiners() bool {
-	return slices.ContainsFunc(g.members, func(m *member) bool { return m.keyPackage != "" })
-}
-
 // membershipChanging reports whether a commit that adds or removes a member is due.
-func (g *Group) membershipChanging() bool {
-	return g.hasJoiners() || len(g.commits.staleLeaves) > 0 && g.exists()
+func (s *sequencer) membershipChanging() bool {
+	return s.hasJoiners() || len(s.staleLeaves) > 0 && s.hasLeaves()
 }
 
 // commitDueAt returns when the next commit is to be ordered, if one is needed.
-func (g *Group) commitDueAt() (at time.Time, needed bool) {
-	s := &g.commits
+func (s *sequencer) commitDueAt() (at time.Time, needed bool) {
 	switch {
-	case g.policy.Level == wire.EncryptionOff:
+	case s.paused:
 		return time.Time{}, false
-	case !g.exists():
+	case !s.hasLeaves():
 		// After a restart the members enter the new group together, so that their media goes on.
-		if slices.ContainsFunc(g.members, func(m *member) bool { return m.keyPackage == "" && m.responsive() }) {
-			return s.regroupUntil, g.hasJoiners()
+		if slices.ContainsFunc(s.members, func(m *member) bool { return m.keyPackage == "" && m.responsive() }) {
+			return s.regroupUntil, s.hasJoiners()
 		}
-		return time.Time{}, g.hasJoiners()
+		return time.Time{}, s.hasJoiners()
 	case len(s.staleLeaves) > 0:
 		return time.Time{}, true
-	case g.hasJoiners():
+	case s.hasJoiners():
 		return s.nextAddAt, true
 	}
 	return s.epochAt.Add(epochLifetime), true
 }
 
 // commitDeadline returns when orderCommit or expireTasks has something to do.
-func (g *Group) commitDeadline() time.Time {
-	s := &g.commits
+func (s *sequencer) commitDeadline() time.Time {
 	if !s.taskDeadline.IsZero() {
 		return s.taskDeadline
 	}
 	if !s.orderedAt.IsZero() {
 		return s.orderedAt.Add(stallTimeout)
 	}
-	if at, needed := g.commitDueAt(); needed {
+	if at, needed := s.commitDueAt(); needed {
 		return at
 	}
 	return time.Time{}
 }
 
 // expireTasks passes over a committer that is late, and gives up a group in which none commits.
-func (g *Group) expireTasks(now time.Time) {
-	s := &g.commits
+func (s *sequencer) expireTasks(now time.Time) {
 	if !s.taskDeadline.IsZero() && !now.Before(s.taskDeadline) {
 		s.taskDeadline = time.Time{}
-		for _, m := range g.members {
+		for _, m := range s.members {
 			if t, ok := s.tasks[m.id]; ok && t.Task == s.lastTask {
 				m.stalled = true
 				m.demerits++
-				g.out.Count(CommitTimedOut)
+				s.out.Count(CommitTimedOut)
 			}
 		}
 	}
@@ -72,23 +61,22 @@ func (g *Group) expireTasks(now time.Time) {
 		return
 	}
 	s.cancelTasks()
-	if g.hasJoiners() {
-		g.restart(wire.ResetRestart, now)
+	if s.hasJoiners() {
+		s.restart(wire.ResetRestart, now)
 	}
 }
 
 // orderCommit names a committer if a commit is due and no committer is within its time.
-func (g *Group) orderCommit(now time.Time) {
-	s := &g.commits
-	at, needed := g.commitDueAt()
-	if !needed || now.Before(at) || !s.taskDeadline.IsZero() || !g.transition.settled {
+func (s *sequencer) orderCommit(now time.Time) {
+	at, needed := s.commitDueAt()
+	if !needed || now.Before(at) || !s.taskDeadline.IsZero() {
 		return
 	}
 	if s.orderedAt.IsZero() {
 		s.orderedAt, s.tasks = now, map[string]task{}
 	}
-	create := !g.exists()
-	committer := g.chooseCommitter(create)
+	create := !s.hasLeaves()
+	committer := s.chooseCommitter(create)
 	if committer == nil {
 		return
 	}
@@ -97,7 +85,7 @@ func (g *Group) orderCommit(now time.Time) {
 	if !create {
 		t.Remove = slices.Clone(s.staleLeaves)
 	}
-	for _, m := range g.members {
+	for _, m := range s.members {
 		if m.keyPackage != "" && m != committer && len(t.Add) < maxAdds {
 			t.Add = append(t.Add, wire.E2EEAdd{Participant: m.id, KeyPackage: m.keyPackage})
 		}
@@ -106,16 +94,16 @@ func (g *Group) orderCommit(now time.Time) {
 		s.nextAddAt = now.Add(joinInterval)
 	}
 	s.tasks[committer.id] = task{E2EETask: t}
-	s.taskDeadline = now.Add(commitTimeout + time.Duration(len(g.members))*commitTimeoutPerMember)
-	g.out.Send(&t, committer.id)
+	s.taskDeadline = now.Add(commitTimeout + time.Duration(len(s.members))*commitTimeoutPerMember)
+	s.out.Send(&t, committer.id)
 }
 
 // chooseCommitter returns the connected member without a task that has the best record, and of
 // those the one that joined first; nil if there is none.
-func (g *Group) chooseCommitter(create bool) *member {
+func (s *sequencer) chooseCommitter(create bool) *member {
 	var best *member
-	for _, m := range g.members {
-		_, asked := g.commits.tasks[m.id]
+	for _, m := range s.members {
+		_, asked := s.tasks[m.id]
 		able := m.hasLeaf || create && m.keyPackage != ""
 		if asked || !able || !m.connected {
 			continue

@@ -1,0 +1,77 @@
+package group
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// OfferKeyPackage stores the KeyPackage of a participant that is not in the group.
+func (g *Group) OfferKeyPackage(id, keyPackage string, now time.Time) *wire.Error {
+	m, err := g.sender(id)
+	switch {
+	case err != nil:
+		return err
+	case keyPackage == "":
+		return &wire.Error{Code: wire.BadRequest, Message: "field keyPackage is empty"}
+	case m.hasLeaf || m.keyPackage != "":
+		return &wire.Error{Code: wire.Conflict, Message: "the client is a member or has sent a KeyPackage already"}
+	}
+	m.keyPackage, m.refusals = keyPackage, 0
+	g.Advance(now)
+	return nil
+}
+
+// Commit takes a part of the answer to a task. The first complete answer for an epoch is accepted.
+func (g *Group) Commit(id string, r *wire.E2EECommit, now time.Time) *wire.Error {
+	m, err := g.sender(id)
+	if err != nil {
+		return err
+	}
+	t, ok := g.commits.tasks[id]
+	if !ok || t.Task != r.Task {
+		return &wire.Error{Code: wire.Conflict, Message: "the task is not outstanding: another commit may have been accepted"}
+	}
+	t.commit, t.welcome, t.chatKeys = t.commit+r.Commit, t.welcome+r.Welcome, t.chatKeys+r.ChatKeys
+	adds := slices.ContainsFunc(t.Add, func(a wire.E2EEAdd) bool { return !slices.Contains(r.Refused, a.Participant) })
+	switch {
+	case len(t.commit)+len(t.welcome)+len(t.chatKeys) > maxCommitBytes:
+		return &wire.Error{Code: wire.TooLarge, Message: "the commit and its Welcome exceed 1 MiB"}
+	case r.More:
+		g.commits.tasks[id] = t
+		return nil
+	case t.commit == "":
+		return &wire.Error{Code: wire.BadRequest, Message: "field commit is missing"}
+	case adds && t.welcome == "":
+		return &wire.Error{Code: wire.BadRequest, Message: "field welcome is missing"}
+	}
+	g.commits.acceptCommit(m, t, r.Refused, now)
+	g.Advance(now)
+	return nil
+}
+
+// Reset takes a member's report that it cannot process the commit or Welcome of an epoch. Its leaf
+// is replaced; if most receivers of the current epoch report it, the group is restarted.
+func (g *Group) Reset(id string, epoch int64, now time.Time) *wire.Error {
+	m, err := g.sender(id)
+	if err != nil || !m.hasLeaf {
+		return err // without a leaf, it has been sent e2eeReset already
+	}
+	g.out.Count(ResetReported)
+	s := &g.commits
+	if epoch == s.epoch && id != s.committer {
+		s.rejections++
+	}
+	if 2*s.rejections > s.receivers {
+		if committer := g.find(s.committer); committer != nil {
+			committer.demerits++
+		}
+		s.restart(wire.ResetRestart, now)
+	} else {
+		s.dropLeaf(m)
+		g.out.Send(&wire.E2EEExcluded{Reason: wire.ResetRequested}, id)
+	}
+	g.Advance(now)
+	return nil
+}

@@ -1,0 +1,65 @@
+package group
+
+import (
+	"slices"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// member is a participant whose client supports end-to-end encryption.
+type member struct {
+	id         string
+	keyPackage string // waiting to be added; empty otherwise
+	hasLeaf    bool
+	keyed      bool // it has been able to use the media
+	connected  bool
+	stalled    bool // missed a deadline and has sent nothing since
+	demerits   int  // commits of its making that others rejected, and Adds that it refused
+	refusals   int  // times that its current KeyPackage was refused
+	ackedStep  int64
+}
+
+// responsive reports whether the member is worth waiting for.
+func (m *member) responsive() bool { return m.connected && !m.stalled }
+
+// roster is the participants that support end-to-end encryption.
+type roster struct {
+	members []*member // in the order of joining
+}
+
+func (r *roster) find(id string) *member {
+	for _, m := range r.members {
+		if m.id == id {
+			return m
+		}
+	}
+	return nil
+}
+
+// sender returns the member that a request came from, which is thereby no longer stalled.
+func (r *roster) sender(id string) (*member, *wire.Error) {
+	m := r.find(id)
+	if m == nil {
+		return nil, &wire.Error{Code: wire.Conflict, Message: "the client did not declare e2ee in join"}
+	}
+	m.stalled = false
+	return m, nil
+}
+
+func (r *roster) selectIDs(keep func(*member) bool) []string {
+	var ids []string
+	for _, m := range r.members {
+		if keep(m) {
+			ids = append(ids, m.id)
+		}
+	}
+	return ids
+}
+
+func (r *roster) hasLeaves() bool {
+	return slices.ContainsFunc(r.members, func(m *member) bool { return m.hasLeaf })
+}
+
+func (r *roster) hasJoiners() bool {
+	return slices.ContainsFunc(r.members, func(m *member) bool { return m.keyPackage != "" })
+}
