@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/attestation"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -132,7 +133,7 @@ func (s *Service) enrol(tx *store.Tx, a accountRow, key token.ProofKey, name str
 	return s.session(tx, a, d, p)
 }
 
-// session makes the tokens of a device.
+// session issues the tokens and the attestation of a device.
 func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Policy) (*wire.Session, error) {
 	now := s.cfg.Now()
 	if _, err := tx.Exec(seenAccount, store.Micros(now), a.id); err != nil {
@@ -155,8 +156,14 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if err != nil {
 		return nil, err
 	}
+	attested, err := attestation.Claims{
+		Name: a.name, Email: a.email, Organization: a.organisation, Thumbprint: d.proof, Expires: now.Add(attestation.Lifetime).Unix(),
+	}.Sign(keys.now)
+	if err != nil {
+		return nil, err
+	}
 	return &wire.Session{
-		KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.refreshToken(d.id, d.generation), ExpiresIn: int(TokenLife / time.Second),
+		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.refreshToken(d.id, d.generation), ExpiresIn: int(TokenLife / time.Second),
 		Domain: a.organisation, User: a.person(), Device: wire.Named{ID: d.id, Name: d.name}, IdleSeconds: p.IdleSeconds,
 	}, nil
 }

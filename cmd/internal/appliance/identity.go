@@ -107,6 +107,7 @@ func (l *identityLink) awaitRoots(ctx context.Context) ([][]byte, error) {
 
 // serveTrustRoots answers a client's first request: the service's domain and trust roots.
 func (l *identityLink) serveTrustRoots(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Access-Control-Allow-Origin", "*") // public data, which the SDK reads from other origins
 	roots, err := l.awaitRoots(r.Context())
 	if err != nil {
 		status, detail := http.StatusInternalServerError, "the certificate of the identity service cannot be read"

@@ -44,6 +44,7 @@ type Session struct {
 	User         Person `json:"user"`
 	Device       Named  `json:"device"`
 	IdleSeconds  int64  `json:"idleSeconds" doc:"Idle timeout in seconds, after which the client signs out. 0 disables it."`
+	Attestation  string `json:"attestation" doc:"Signed statement that the device key belongs to the account, for other participants of encrypted meetings. It grants no access."`
 }
 
 // Person is a user as he sees himself.
