@@ -29,6 +29,9 @@ const corrections: Record<string, readonly (readonly [before: string, after: str
 export function fixTsMls(): Plugin {
   return {
     name: 'fix-ts-mls',
+    enforce: 'pre',
+    // @hpke/common imports Node's module where WebCrypto is missing; a stub would become a chunk.
+    resolveId: (id, importer) => (id === 'crypto' && importer?.includes('/@hpke/') ? { id, external: true } : null),
     transform(code, id) {
       const replacements = corrections[/\/ts-mls\/dist\/src\/(\w+\.js)/.exec(id)?.[1] ?? ''];
       if (!replacements) return null;

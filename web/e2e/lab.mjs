@@ -317,6 +317,7 @@ const look = {
     const { screen, me, role, over, link, media, chat } = window.sotto.state
     return { screen, me, role, over, link, media, chat: chat.map((l) => `${l.name}: ${l.text}`), offers: window.seen.offers, log: window.sotto.log }
   },
+  encryption: () => window.sotto.state.encryption,
   ufrag: () => /a=ice-ufrag:(\S+)/.exec(window.sotto.pc.remoteDescription.sdp)[1],
   muted: (name) => window.sotto.roster.find((p) => p.name === name)?.tracks.find((t) => t.source === 'microphone')?.muted,
   names: () => window.sotto.roster.map((p) => p.name).sort(),
@@ -376,11 +377,12 @@ export async function chromium({ silent = false, more = [], executable = process
     args: [...(silent ? chromiumFlags.filter((f) => !f.startsWith('--autoplay-policy')) : chromiumFlags), ...more],
   })
   return {
-    async person(name, url, { viewport = { width: 1280, height: 800 }, locale = 'en-US', scheme = 'dark', ...fake }) {
+    async person(name, url, { viewport = { width: 1280, height: 800 }, locale = 'en-US', scheme = 'dark', prepare, ...fake }) {
       const context = await browser.newContext({ ignoreHTTPSErrors: true, permissions: ['camera', 'microphone'], viewport, locale, colorScheme: scheme })
       context.setDefaultNavigationTimeout(patience)
       const page = await context.newPage()
       await page.addInitScript(madeUp, { width: 960, height: 540, ...fake })
+      await prepare?.(page)
       await page.goto(url)
       return Object.assign(new Person(name, page, () => context.close()), fake)
     },
@@ -417,3 +419,16 @@ export async function firefox({ profile, prefs = {} } = {}) {
 
 /** The link by which a person comes straight into a meeting. */
 export const link = (server, room, name, more = '') => `${server.url}/m/${room}?name=${name}&autojoin=1&lang=en${more}`
+
+/** Waits until all of them are end-to-end encrypted with exactly each other and show one security code, which it returns. */
+export function sameSecurityCode(people) {
+  const names = people.map((p) => p.name).sort()
+  return until(`${names} show one security code`, async () => {
+    const all = await Promise.all(people.map((p) => p.encryption()))
+    for (const status of all) {
+      assert.deepEqual({ mode: status.mode, members: status.members.map((m) => m.name).sort(), code: status.code }, { mode: 'encrypted', members: names, code: all[0].code })
+    }
+    assert.match(all[0].code, /^\d{5}( \d{5}){5}$/)
+    return all[0].code
+  })
+}

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, link, pictures, Server, until } from './lab.mjs'
+import { chromium, firefox, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 import { selected, unless } from './suites.mjs'
 
 const server = new Server()
@@ -63,6 +63,7 @@ test('two Chromium and a Firefox see each other move and hear each other', { tim
   cleo = await ff.person('Cleo', link(server, room, 'Cleo'), { tone: 1175, hue: 120 })
   for (const p of everybody()) await p.seesAndHears(others(p))
   assert.deepEqual(await cleo.names(), ['Ann', 'Ben', 'Cleo'])
+  await sameSecurityCode(everybody())
   await shot(ann, 'meeting.png')
 })
 

@@ -44,7 +44,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
         const sender = { track: null, replaceTrack: async (t) => { sender.track = t }, getParameters: () => ({ encodings: [] }), setParameters: async () => {}, setStreams() {} }
         this.transceivers.push({ mid, sender, direction: 'recvonly', currentDirection: 'recvonly', receiver: { track: draw(mid) } })
       }
-      this.ontrack?.()
+      for (const transceiver of this.transceivers) this.ontrack?.({ transceiver, receiver: transceiver.receiver })
     }
     signalingState = 'stable'
     addTransceiver(kind) { // who watches a broadcast asks for what there is; the sound of it is left out
@@ -97,12 +97,19 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
       delete self.host
       return {
         version: 1, session: 's', resumeToken: 'r', participant: 'me', role: self.role, room: location.pathname.split('/').pop(), roster: [...roster, self],
-        limits: { chatBytes: 2048 }, iceServers: [], resumeWindowMs: 30_000, heartbeatMs: 60_000, tracks: own, recording: { active: false, since: 0, by: '' }, canRecord: true, ...joined.reply,
+        limits: { chatBytes: 2048 }, iceServers: [], resumeWindowMs: 30_000, heartbeatMs: 60_000, tracks: own, recording: { active: false, since: 0, by: '' }, canRecord: true,
+        encryption: { policy: 'preferred', step: 1, phase: 'execute', epoch: 0, fallback: [] }, ...joined.reply,
       }
     },
-    chat({ text }) {
+    // The page is the only member of its MLS group.
+    'e2ee.key'() { scene.event('e2eeTask', { task: 1, epoch: 1, create: true, add: [], remove: [] }) },
+    'e2ee.commit'({ commit }) {
+      scene.event('e2eeCommit', { epoch: 1, commit })
+      scene.event('encryption', { encryption: { policy: 'preferred', step: 2, phase: 'execute', epoch: 1, fallback: [], ...joined.encryption } })
+    },
+    chat({ text, sealed }) {
       const id = `c${++lines}`
-      scene.event('chat', { id, from: 'me', name: window.sotto.state.name, text, at: Date.now() })
+      scene.event('chat', { id, from: 'me', name: window.sotto.state.name, text, sealed, at: Date.now() })
       return { id, at: Date.now() }
     },
     publish({ publications }) {
@@ -152,8 +159,13 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
   // In place of the worker that knows who is signed in. Without it everybody is a guest.
   if (account) {
     const { answers = {}, refused = {}, ...state } = account
+    const RealWorker = window.Worker
+    let workers = 0
     window.Worker = class {
-      constructor() { this.say({ state: { service: 'there', user: null, device: 'd1', ended: '', changed: null, ...state } }) }
+      constructor(url, options) {
+        if (workers++ > 0) return new RealWorker(url, options) // the account's is the first
+        this.say({ state: { service: 'there', user: null, device: 'd1', ended: '', changed: null, ...state } })
+      }
       say(data) { setTimeout(() => this.onmessage?.({ data })) }
       postMessage({ id, method }) {
         const code = refused[method]

@@ -7,6 +7,7 @@ export const suites = {
   gate: [
     'meeting.test.mjs',
     'screens.test.mjs',
+    'e2ee.test.mjs',
     'account.test.mjs',
     'whip.test.mjs',
     'layers.test.mjs',

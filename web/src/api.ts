@@ -22,6 +22,7 @@ export class Failure extends Error {
    * web client selects its error text by this value.
    */
   get problem(): string {
+    if (this.code === 'forbidden' && this.message.includes('requires end-to-end encryption')) return 'e2ee_required';
     const address = this.code === 'misdirected' && /https:\/\/\S+/.exec(this.message)?.[0];
     return address ? `${this.code} ${address}` : this.code;
   }

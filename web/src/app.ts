@@ -5,7 +5,11 @@
 import { Account } from './account/account';
 import type { AccountState } from './account/agent';
 import { authorizeBy, failureOf, roomCode } from './api';
-import { AudioSinks } from './audio';
+import { AudioSinks, warningHz } from './audio';
+import { encryptionAnnouncer } from './e2ee/announce';
+import { strongest } from './e2ee/status';
+import type { Pin } from './e2ee/status';
+import { findCapability } from './e2ee/support';
 import { pageEntry } from './entry';
 import type { Entry } from './entry';
 import { errorText, setLanguage, t } from './i18n';
@@ -15,10 +19,10 @@ import type { Devices } from './media';
 import { Meetings } from './meetings';
 import { Publishing } from './publishing';
 import { Room } from './room';
-import { parseRoute } from './route';
+import { fragmentOf, parseRoute } from './route';
 import type { Options } from './route';
 import { scalabilityOf } from './scalability';
-import { hostTokens, offerHost, preference, remember, rememberLook, rememberedLook } from './settings';
+import { hostTokens, offerHost, preference, remember, rememberLook, rememberedLook, rememberedPin } from './settings';
 import { initialState, reduce } from './state';
 import type { Action, Dialog, Look, Notice, OwnSource, Panel, State } from './state';
 import { createStore } from './store';
@@ -78,6 +82,7 @@ export class App {
       mutedByHost: (source) => this.notice(t(mutedNotice[source]), 'warn'),
     });
     this.store.subscribe((s) => this.settled(s));
+    this.store.subscribe(encryptionAnnouncer({ notice: (text) => this.notice(text), playWarning: () => void this.sinks.chime(warningHz) }));
     authorizeBy((method, path, refused) => this.account.do.authorization(method, path, refused).catch(() => null));
     this.account.store.subscribe((s) => this.known(s));
     setInterval(() => { if (this.state.screen === 'meeting') this.account.active(); }, 60_000);
@@ -134,12 +139,13 @@ export class App {
   /** The page before the meeting: devices on as wished. */
   async preview(room: string): Promise<void> {
     this.note();
-    const { host, when } = parseRoute(new URL(location.href));
+    void findCapability(); // so that joining need not wait for the self-test
+    const { host, when, pin } = parseRoute(new URL(location.href));
     if (host) {
       offerHost(room, host);
-      history.replaceState(null, '', location.pathname + location.search); // it is no link to pass on
+      history.replaceState(null, '', location.pathname + location.search + fragmentOf(pin)); // it is no link to pass on
     }
-    this.store.dispatch({ type: 'preview', room, when });
+    this.store.dispatch({ type: 'preview', room, when, pin: strongest(pin, rememberedPin(room)) });
     if (hostTokens(room).length > 0) {
       roomCode(room).then((code) => this.state.room === room && this.store.dispatch({ type: 'code', code }), (e: unknown) => trace('no code', failureOf(e).code));
     }
@@ -408,14 +414,14 @@ export class App {
   }
 
   /** Goes to a meeting: first to the page before it. */
-  async go(room: string): Promise<void> {
-    history.pushState(null, '', `/m/${room}`);
+  async go(room: string, pin: Pin = ''): Promise<void> {
+    history.pushState(null, '', `/m/${room}${fragmentOf(pin)}`);
     await this.open();
   }
 
   // Waits for what was asked of the meeting, and says if it was refused.
   private async tell(done: Promise<void>): Promise<void> {
-    await done.catch((e: unknown) => this.problem(failureOf(e).code));
+    await done.catch((e: unknown) => this.problem(failureOf(e).problem));
   }
 
   // One goes by the name of the account, and hears it when that has ended.

@@ -4,6 +4,8 @@
 import { preference } from './settings';
 
 const chimeHz = [523.25, 659.25, 783.99]; // c, e, g
+/** A falling interval, for a loss of protection. */
+export const warningHz = [587.33, 415.3];
 const chimeMs = 1400;
 
 export class AudioSinks {
@@ -51,12 +53,12 @@ export class AudioSinks {
     for (const sink of this.sinks.values()) this.choose(sink, there);
   }
 
-  /** Three notes through the chosen speaker, so that a person hears that it is the right one. */
-  async chime(): Promise<void> {
+  /** Plays notes through the chosen speaker; by default those of the speaker test. */
+  async chime(notesHz: readonly number[] = chimeHz): Promise<void> {
     const context = new AudioContext();
     const out = context.createMediaStreamDestination();
     const start = context.currentTime + 0.05;
-    chimeHz.forEach((hz, i) => {
+    notesHz.forEach((hz, i) => {
       const note = context.createOscillator();
       const gain = context.createGain();
       const at = start + i * 0.18;

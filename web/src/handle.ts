@@ -7,6 +7,7 @@ import type { Language } from './i18n';
 import type { State } from './state';
 import { traced } from './trace';
 import type { Watching } from './watching';
+import type { EncryptionPolicy } from './wire';
 
 export function testHandle(app: App) {
   const { store, media, room } = app;
@@ -59,6 +60,8 @@ export function testHandle(app: App) {
     admit: (...knocks: string[]) => app.admit(...knocks),
     turnAway: (...knocks: string[]) => app.turnAway(...knocks),
     setDoor: (door: { lobby?: boolean; locked?: boolean }) => app.setDoor(door),
+    /** Hosts only. */
+    setEncryption: (policy: EncryptionPolicy, zeroTrust = false) => room.ask('encryption', { policy, zeroTrust }),
     stopWaiting: () => app.stopWaiting(),
     remove: (participant: string) => app.remove(participant),
     /** Who is signed in, what one can do with an account, and the client of the key service. */

@@ -6,6 +6,7 @@ import './style/layers.css';
 import './style/pages.css';
 import './style/meeting.css';
 import './style/bar.css';
+import './style/encryption.css';
 import './style/watch.css';
 import './style/embedded.css';
 import './account/account.css';

@@ -3,6 +3,8 @@
 // them, and finds the receiver of a slot by its mid. Work on the connection is
 // strictly one thing after another. Does not know rooms or people.
 
+import type { FrameCrypto } from './e2ee/frames';
+import { frameCryptoConfiguration } from './e2ee/transform';
 import { layersFor } from './encodings';
 import { trace } from './trace';
 import type { ICEServer, OfferEvent, Source } from './wire';
@@ -15,6 +17,8 @@ export interface PeerHooks {
   /** Receivers may have come or gone. */
   changed(): void;
   iceState(state: RTCIceConnectionState): void;
+  /** Encrypts and decrypts the frames; undefined in a session without end-to-end encryption. */
+  frames?: FrameCrypto | undefined;
 }
 
 export class Peer {
@@ -29,11 +33,12 @@ export class Peer {
 
   constructor(iceServers: ICEServer[], hooks: PeerHooks) {
     this.hooks = hooks;
-    this.pc = new RTCPeerConnection({ iceServers, bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require' });
+    this.pc = new RTCPeerConnection({ iceServers, bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', ...(hooks.frames && frameCryptoConfiguration) });
     this.pc.oniceconnectionstatechange = () => {
       trace('ice', this.pc.iceConnectionState);
       hooks.iceState(this.pc.iceConnectionState);
     };
+    this.pc.ontrack = ({ receiver, transceiver }) => hooks.frames?.attachReceiver(receiver, transceiver.mid ?? '');
     this.pc.onconnectionstatechange = () => trace('connection', this.pc.connectionState);
   }
 
@@ -59,6 +64,7 @@ export class Peer {
         const transceiver = this.transceiver(section.mid);
         if (!transceiver) continue;
         this.sections.set(source, section);
+        this.hooks.frames?.attachSender(transceiver.sender, source); // before it has a track to send
         await transceiver.sender.replaceTrack(this.hooks.trackFor(source));
         transceiver.direction = 'sendonly';
         transceiver.sender.setStreams?.(this.stream);

@@ -4,6 +4,10 @@
 
 import { Failure, failureOf } from './api';
 import type { AudioSinks } from './audio';
+import { EncryptionSession } from './e2ee/session';
+import type { Capability } from './e2ee/session';
+import { isWeaker, pinOfPolicy, withoutEncryption } from './e2ee/status';
+import { findCapability } from './e2ee/support';
 import type { Entry } from './entry';
 import { Lobby } from './lobby';
 import { Peer } from './peer';
@@ -38,12 +42,14 @@ export const untold: RoomHooks = {
   came() {}, went() {}, mutedByHost() {}, wrote() {}, back() {}, recordingOver() {}, raised() {}, role() {}, moved() {},
 };
 
+const e2eeVersion = 1;
 const reactionMs = 4000;
 const rejoinForMs = 5 * 60_000;
 const seatsInVain = 3; // without sound and picture, one after the other: another one would only be announced to everybody
 // Codes that trying again does not change.
 const final: ReadonlySet<string> = new Set([
   'bad_request', 'unsupported_version', 'unauthorized', 'forbidden', 'room_closed', 'not_found', 'unsupported_codec', 'room_locked', 'turned_away', 'misdirected',
+  'e2ee_unsupported', 'e2ee_downgrade',
 ]);
 
 export class Room {
@@ -56,6 +62,7 @@ export class Room {
   private signaling: Signaling | null = null;
   private lobby: Lobby | null = null;
   private peerNow: Peer | null = null;
+  private encryption: EncryptionSession | null = null;
   private recovery: Recovery | null = null;
   private views: Views | null = null;
   private sizes: ReadonlyMap<string, Shown> = new Map(); // of tiles, by their keys
@@ -110,16 +117,20 @@ export class Room {
     const stay = this.stay;
     const { room, name } = this.store.get();
     const token = await this.entry.token(room, name);
-    const publish = await this.publishing.publications();
+    const [publish, capability] = await Promise.all([this.publishing.publications(), findCapability()]);
     if (stay !== this.stay) throw new Failure('interrupted');
+    if (!capability && this.store.get().encryption.pin) throw new Failure('e2ee_unsupported');
+    const deliver = (e: ServerEvent) => this.signaling === signaling && this.event(e);
     const signaling: Signaling = new Signaling(this.entry.socket, {
-      joined: (reply) => this.joined(signaling, reply, publish),
-      event: (e) => this.signaling === signaling && this.event(e),
+      joined: (reply) => this.joined(signaling, reply, publish, capability),
+      event: (e) => (this.encryption && this.signaling === signaling ? this.encryption.text.receive(e, deliver) : deliver(e)),
       status: (status) => this.signaling === signaling && this.status(status),
       lost: (why) => this.signaling === signaling && this.lost(why),
     });
     this.signaling = signaling;
-    await signaling.join({ token, name, publish, client: this.entry.client, ...(pass && { pass }) });
+    await signaling.join({ token, name, publish, client: this.entry.client, ...(pass && { pass }), ...(capability && { e2ee: e2eeVersion }) }).catch((e: unknown) => {
+      throw failureOf(e).problem === 'e2ee_required' ? new Failure('e2ee_unsupported', failureOf(e).message) : e;
+    });
   }
 
   /** Gives the seat up. */
@@ -132,7 +143,14 @@ export class Room {
 
   /** Asks anything that the protocol has. */
   async ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
-    return this.need().request(type, fields);
+    const signaling = this.need();
+    return (this.encryption?.text ?? signaling).request(type, fields);
+  }
+
+  /** Derives a key from the current epoch for an application's own use. */
+  async exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
+    if (!this.encryption) throw new Failure('e2ee_no_key');
+    return this.encryption.exportKey(label);
   }
 
   /** Host only: lets those in who wait, or sends them away; none named: everybody. */
@@ -164,15 +182,15 @@ export class Room {
 
   /** Everywhere: a host writes to all breakout rooms. */
   async chat(text: string, everywhere = false): Promise<void> {
-    await this.need().request('chat', { text, everywhere });
+    await this.ask('chat', { text, everywhere });
   }
 
   async editLine(line: string, text: string): Promise<void> {
-    await this.need().request('chat.edit', { line, text });
+    await this.ask('chat.edit', { line, text });
   }
 
   async deleteLine(line: string): Promise<void> {
-    await this.need().request('chat.delete', { line });
+    await this.ask('chat.delete', { line });
   }
 
   async raiseHand(raised: boolean): Promise<void> {
@@ -227,8 +245,10 @@ export class Room {
     return this.signaling;
   }
 
-  private joined(signaling: Signaling, reply: JoinOK, publish: Publication[]): void {
+  private joined(signaling: Signaling, reply: JoinOK, publish: Publication[], capability: Capability | null): void {
     if (this.signaling !== signaling) return;
+    const offered = reply.encryption as JoinOK['encryption'] | undefined; // an older server has none
+    if (isWeaker(offered ? pinOfPolicy(offered) : '', this.store.get().encryption.pin)) throw new Failure('e2ee_downgrade');
     trace('joined', reply.participant);
     this.subscribed = new Set();
     this.views = new Views((views) => signaling.request('view', { views }));
@@ -245,7 +265,9 @@ export class Room {
         this.store.dispatch({ type: 'media', media });
       },
     });
+    this.encryption = capability && offered ? this.encrypt(signaling, capability, reply) : null;
     const peer = new Peer(reply.iceServers, {
+      frames: this.encryption?.frames,
       trackFor: (source) => this.publishing.trackFor(source),
       modeFor: (source) => this.publishing.modeFor(source),
       changed: () => this.receiversChanged(peer),
@@ -255,6 +277,8 @@ export class Room {
     this.peerNow = peer;
     for (const room of [this.store.get().room, reply.room]) this.entry.keep(room, reply.pass); // as the link spells it, and as it is
     this.store.dispatch({ type: 'joined', reply });
+    if (this.encryption && offered) this.encryption.start(offered);
+    else this.store.dispatch({ type: 'encryption', update: withoutEncryption(offered) });
     this.publishing.attach({
       setTrack: (source, track) => peer.setTrack(source, track),
       mute: (track, muted) => signaling.request('mute', { track, muted }),
@@ -267,9 +291,21 @@ export class Room {
     if (captionsIn) signaling.request('captions', { language: captionsIn }).catch(() => undefined);
   }
 
+  private encrypt(signaling: Signaling, capability: Capability, reply: JoinOK): EncryptionSession {
+    return new EncryptionSession(capability, this.store, reply, {
+      request: (type, fields) => signaling.request(type, fields),
+      started: () => this.subscribe(),
+      failed: (reason) => {
+        trace('e2ee session failed', reason);
+        if (this.signaling === signaling) void this.rejoin(1000);
+      },
+    });
+  }
+
   private event(e: ServerEvent): void {
     const before = this.store.get();
     this.store.dispatch({ type: 'event', event: e });
+    this.encryption?.handle(e);
     switch (e.type) {
       case 'offer':
         void this.answer(e);
@@ -342,7 +378,7 @@ export class Room {
   }
 
   private readHistory(signaling: Signaling): void {
-    signaling.request('history', {}).then(
+    this.ask('history', {}).then(
       ({ lines }) => this.signaling === signaling && this.store.dispatch({ type: 'history', lines }),
       (e: unknown) => trace('no history', failureOf(e).code),
     );
@@ -381,7 +417,8 @@ export class Room {
     this.show();
     queueMicrotask(() => {
       const signaling = this.signaling;
-      if (!signaling) return;
+      // Before it has keys, a client would be sent key frames that it cannot decrypt.
+      if (!signaling || this.encryption?.started === false) return;
       const wanted = new Set(wantedTracks(this.store.get()));
       for (const id of this.subscribed) if (!wanted.has(id)) this.subscribed.delete(id);
       const missing = [...wanted].filter((id) => !this.subscribed.has(id));
@@ -484,6 +521,8 @@ export class Room {
     this.publishing.detach();
     this.peerNow?.close();
     this.peerNow = null;
+    this.encryption?.close();
+    this.encryption = null;
     this.signaling = null;
     this.sinks.sync(new Map());
   }

@@ -1,5 +1,8 @@
 // Where the address bar says we are, and the query options of a meeting link.
 
+import { pinOf } from './e2ee/status';
+import type { Pin } from './e2ee/status';
+
 /** The pages of the account, by their addresses. */
 export const accountPages = { '/account': 'mine', '/sign-in': 'sign-in', '/sign-up': 'sign-up', '/reset-password': 'reset' } as const;
 export type AccountPage = (typeof accountPages)[keyof typeof accountPages];
@@ -12,6 +15,7 @@ export interface Route {
   framed: boolean; // by another page
   when: When | null;
   host: string; // the host token of a link that makes hosts
+  pin: Pin; // the encryption that the link demands
   options: Options;
 }
 
@@ -40,7 +44,8 @@ export function parseRoute(url: URL): Route {
     watch: match?.[1] === 'watch',
     framed: match?.[1] === 'embed',
     when: whenOf(query),
-    host: match?.[1] === 'm' ? (/^#host=([\w.-]+)$/.exec(url.hash)?.[1] ?? '') : '',
+    host: match?.[1] === 'm' ? (/^#host=([\w.-]+)(?:&|$)/.exec(url.hash)?.[1] ?? '') : '',
+    pin: pinOfLink(url.hash),
     options: {
       name: (query.get('name') ?? '').slice(0, 64),
       codec: (query.get('codec') ?? '').toLowerCase(),
@@ -67,13 +72,23 @@ export function codeOf(input: string): string {
   return /^\d{10}$/.test(digits) ? digits : '';
 }
 
-export function linkOf(room: string, when: When | null = null): string {
-  return `${location.origin}/m/${room}${when ? `?${queryOf(when)}` : ''}`;
+/** The encryption that a link, or its fragment, demands. */
+export function pinOfLink(link: string): Pin {
+  return pinOf(/[#&]e2ee=([a-z-]+)/.exec(link)?.[1]);
+}
+
+/** The fragment that makes a link demand encryption. The server never sees it, so cannot remove it. */
+export function fragmentOf(pin: Pin, separator = '#'): string {
+  return pin ? `${separator}e2ee=${pin}` : '';
+}
+
+export function linkOf(room: string, when: When | null = null, pin: Pin = ''): string {
+  return `${location.origin}/m/${room}${when ? `?${queryOf(when)}` : ''}${fragmentOf(pin)}`;
 }
 
 /** A link that makes its reader a host. The token is where no server gets to see it in an address. */
-export function hostLinkOf(room: string, token: string): string {
-  return `${linkOf(room)}#host=${token}`;
+export function hostLinkOf(room: string, token: string, pin: Pin = ''): string {
+  return `${linkOf(room)}#host=${token}${fragmentOf(pin, '&')}`;
 }
 
 /** The file that puts a scheduled meeting into a calendar. */

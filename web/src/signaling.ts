@@ -102,7 +102,7 @@ export class Signaling {
           try {
             this.handler.joined(ok);
           } catch (e) { // as where the browser has no WebRTC: then a seat is of no use
-            reject(new Failure('media', String(e)));
+            reject(e instanceof Failure ? e : new Failure('media', String(e)));
             return this.leave();
           }
           resolve(ok);

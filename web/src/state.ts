@@ -2,6 +2,8 @@
 // browser, no network, so that every change can be tested. Only the reducer
 // makes new states; the screens in ui/ read them.
 
+import { initialEncryption, updateEncryption } from './e2ee/status';
+import type { EncryptionStatus, EncryptionUpdate, Pin } from './e2ee/status';
 import type { Text } from './i18n';
 import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from './route';
@@ -10,7 +12,7 @@ import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Kn
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
 export type Panel = '' | 'people' | 'chat';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'encryption';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */
@@ -79,6 +81,7 @@ export interface State {
   slots: readonly Slot[];
   speaker: string;
   spoke: string; // who of the others spoke last
+  encryption: EncryptionStatus;
   recording: RecordingState;
   canRecord: boolean; // this server does
   door: Door; // who else may come in
@@ -114,7 +117,7 @@ export interface State {
 
 export type Action =
   | { type: 'start' }
-  | { type: 'preview'; room: string; when?: When | null }
+  | { type: 'preview'; room: string; when?: When | null; pin?: Pin }
   | { type: 'code'; code: string }
   | { type: 'account'; page: AccountPage }
   | { type: 'name'; name: string }
@@ -127,6 +130,7 @@ export type Action =
   | { type: 'own'; source: OwnSource; set: Partial<Own> }
   | { type: 'joined'; reply: JoinOK }
   | { type: 'event'; event: ServerEvent }
+  | { type: 'encryption'; update: EncryptionUpdate }
   | { type: 'lobby'; lobby: Lobby }
   | { type: 'link'; link: Link }
   | { type: 'media'; media: Media }
@@ -164,7 +168,7 @@ export function initialState(name: string, language: string, look = plainLook): 
   return {
     screen: 'start', page: 'mine', room: '', name, busy: '', problem: '', needsOwner: false, over: 'left',
     devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, planned: null, lobby: '',
-    me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '',
+    me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption,
     recording: notRecorded, canRecord: false, recordingBusy: false, door: open, knocks: [],
     own: { microphone: nothing, camera: nothing, screen: nothing },
     link: 'joining', media: 'connecting', receivers: 0, soundBlocked: false,
@@ -182,7 +186,7 @@ export function reduce(s: State, a: Action): State {
     case 'preview':
       return {
         ...initialState(s.name, s.language, s.look), screen: 'preview', room: a.room, when: a.when ?? null, devices: s.devices,
-        own: { ...s.own, screen: nothing },
+        own: { ...s.own, screen: nothing }, encryption: { ...initialEncryption, pin: a.pin ?? '' },
       };
     case 'code':
       return { ...s, code: a.code };
@@ -202,6 +206,7 @@ export function reduce(s: State, a: Action): State {
       return {
         ...initialState(s.name, s.language, s.look), screen: 'over', over: a.over, problem: a.code ?? '', room: s.room,
         devices: s.devices, own: { ...s.own, screen: nothing }, needsOwner: s.needsOwner,
+        encryption: { ...initialEncryption, pin: s.encryption.pin },
       };
     case 'devices':
       return { ...s, devices: a.devices };
@@ -211,6 +216,10 @@ export function reduce(s: State, a: Action): State {
       return joined(s, a.reply);
     case 'event':
       return event(s, a.event);
+    case 'encryption': {
+      const encryption = updateEncryption(s.encryption, a.update);
+      return encryption === s.encryption ? s : { ...s, encryption };
+    }
     case 'lobby':
       return { ...s, lobby: a.lobby };
     case 'link':
@@ -269,6 +278,7 @@ function joined(s: State, reply: JoinOK): State {
     recording: reply.recording ?? notRecorded, canRecord: reply.canRecord ?? false, recordingBusy: false,
     door: reply.door ?? open, knocks: reply.knocks ?? [], breakouts: reply.breakouts ?? together, breakout: '',
     reactions: [], captions: [], mine: [...s.mine, reply.participant],
+    encryption: { ...initialEncryption, pin: s.encryption.pin, log: s.encryption.log, alarms: s.encryption.alarms },
   };
 }
 
@@ -326,7 +336,7 @@ function event(s: State, e: ServerEvent): State {
       return { ...s, chat, unread: s.unread + 1, unreadFrom: s.unreadFrom || e.id };
     }
     case 'chatEdited':
-      return { ...s, chat: s.chat.map((line) => (line.id === e.id ? { ...line, text: e.text, edited: e.edited } : line)) };
+      return { ...s, chat: s.chat.map((line) => (line.id === e.id ? { ...line, text: e.text, edited: e.edited, sealed: e.sealed } : line)) };
     case 'chatDeleted': {
       const after = s.chat[s.chat.findIndex((line) => line.id === e.id) + 1]?.id ?? '';
       return {

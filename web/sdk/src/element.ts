@@ -24,6 +24,7 @@ const allowed = 'camera; microphone; display-capture; speaker-selection; autopla
  * | `name` | initial display name; the user can change it |
  * | `join` | join at once, without the preview screen |
  * | `microphone`, `camera` | `off` to start with the device off |
+ * | `encryption` | `required` or `zero-trust`: refuse a room with a weaker encryption policy |
  * | `language`, `theme` | `en` or `ja`; `light` or `dark`. Default: the browser's setting |
  *
  * Fires `change` when `state` changes, `joined` on joining, and `over` when the meeting is over.
@@ -69,6 +70,7 @@ export class SottoRoom extends HTMLElement {
       if (value !== null) query.set(key, value);
     }
     if (this.hasAttribute('join')) query.set('autojoin', '1');
+    if (this.hasAttribute('encryption')) address.hash = `e2ee=${this.getAttribute('encryption') === 'zero-trust' ? 'zero-trust' : 'required'}`;
 
     if (this.shadowRoot?.querySelector('iframe')?.src === address.href) return; // markup tells of each attribute by itself
     this.close();

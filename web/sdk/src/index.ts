@@ -12,6 +12,7 @@ export { SottoRoom } from './element';
 export { Meeting, join } from './meeting';
 export type { Connection, Events, JoinOptions, Picture } from './meeting';
 export { Failure } from '../../src/api';
+export type { Alarm, AlarmKind, EncryptionMode, EncryptionStatus, GroupMember, MembershipChange } from '../../src/e2ee/status';
 export type { Glimpse } from '../../src/frame';
 export type { Device, Devices, MediaProblem } from '../../src/media';
 export type { Lobby, Over, Own, OwnSource } from '../../src/state';

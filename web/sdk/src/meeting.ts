@@ -2,6 +2,7 @@
 
 import { failureOf } from '../../src/api';
 import { AudioSinks } from '../../src/audio';
+import type { Alarm, EncryptionStatus } from '../../src/e2ee/status';
 import { socketOf } from '../../src/entry';
 import { LocalMedia, listDevices } from '../../src/media';
 import type { Device, Devices, MediaProblem } from '../../src/media';
@@ -43,6 +44,11 @@ export interface JoinOptions {
    * choice.
    */
   codec?: string;
+  /**
+   * Refuses to join, with the code `e2ee_downgrade` or `e2ee_unsupported`, unless the room's
+   * encryption policy is at least this strict. Default: the room's policy is accepted.
+   */
+  encryption?: 'required' | 'zero-trust';
 }
 
 /** State of the signaling connection and of the media connection. */
@@ -65,6 +71,10 @@ export type Events = {
   connection: Connection;
   /** A device could not be opened, or the user denied access to it. */
   problem: { source: OwnSource; problem: MediaProblem };
+  /** The meeting gained or lost end-to-end encryption. Tell the user of `fallback` and its causes. */
+  encryptionMode: EncryptionStatus;
+  /** The server or a participant does not follow the encryption protocol. Show it to the user. */
+  encryptionAlarm: Alarm;
   /**
    * Whether the browser's autoplay policy blocks audio. If true, ask the user to click and call
    * `soundOn` from the click handler.
@@ -108,10 +118,11 @@ export class Meeting {
   private pass = '';
 
   /** Creates a meeting without connecting. Add listeners, then call `join`. */
-  constructor({ server, token, name, microphone = false, camera = false, codec = '' }: JoinOptions) {
+  constructor({ server, token, name, microphone = false, camera = false, codec = '', encryption }: JoinOptions) {
     this.wished = { microphone, camera };
     const { get, subscribe, dispatch } = createStore<State, Action>(initialState(name, 'en'), reduce);
     this.store = { get, subscribe, dispatch: (action) => this.act(action, dispatch) };
+    dispatch({ type: 'encryption', update: { set: { pin: encryption ?? '' } } });
     this.media = new LocalMedia((source) => this.publishing.ended(source));
     const capabilities = navigator.mediaCapabilities as MediaCapabilities | undefined;
     this.publishing = new Publishing(this.store, this.media, {
@@ -187,6 +198,8 @@ export class Meeting {
   get chat(): readonly ChatLine[] { return this.store.get().chat; }
   /** Current state of the signaling and media connections. */
   get connection(): Connection { return connectionOf(this.store.get()); }
+  /** State of end-to-end encryption, with the security code and the key holders. */
+  get encryption(): EncryptionStatus { return this.store.get().encryption; }
   /** State of the local microphone, camera and screen share. */
   get own(): Readonly<Record<OwnSource, Own>> { return this.store.get().own; }
 
@@ -266,6 +279,14 @@ export class Meeting {
     return this.stay.ask(type, fields);
   }
 
+  /**
+   * Derives a 32-byte key that only the current members of the encrypted meeting have. It changes
+   * with `encryption.epoch`. Rejects with `e2ee_no_key` if this client is not a member.
+   */
+  exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
+    return this.stay.exportKey(label);
+  }
+
   // Every state change passes through here, so events are emitted here.
   private act(action: Action, dispatch: (action: Action) => void): void {
     const before = this.store.get();
@@ -275,6 +296,8 @@ export class Meeting {
     if (before.lobby !== now.lobby) this.emit('lobby', now.lobby);
     if (before.link !== now.link || before.media !== now.media) this.emit('connection', connectionOf(now));
     if (before.soundBlocked !== now.soundBlocked) this.emit('soundBlocked', now.soundBlocked);
+    if (before.encryption.mode !== now.encryption.mode && now.screen === 'meeting') this.emit('encryptionMode', now.encryption);
+    for (const alarm of now.encryption.alarms) if (!before.encryption.alarms.includes(alarm)) this.emit('encryptionAlarm', alarm);
     if (action.type === 'over') this.end(now);
   }
 

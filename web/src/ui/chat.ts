@@ -58,7 +58,7 @@ export function chatView(app: App): View {
   let drawn: unknown[] = [];
 
   const draw = (s: State) => {
-    const now = [s.chat, s.passages, s.role];
+    const now = [s.chat, s.passages, s.role, s.encryption.mode];
     if (now.every((value, i) => value === drawn[i])) return;
     const first = drawn.length === 0;
     const atEnd = first || log.scrollHeight - log.scrollTop - log.clientHeight < nearEnd;
@@ -73,7 +73,7 @@ export function chatView(app: App): View {
       const key = line ? line.id : `${entry.id} ${entry.at}`;
       const fresh = line !== undefined && line.id === unreadFrom;
       const together = line !== undefined && !fresh && before?.from === line.from && line.at - before.at < togetherMs;
-      const look = line ? `${together} ${line.edited ?? ''} ${s.role}` : '';
+      const look = line ? `${together} ${line.edited ?? ''} ${s.role} ${s.encryption.mode}` : '';
       before = line;
       keys.add(key);
       const known = rows.get(key);
@@ -122,7 +122,8 @@ function bubble(app: App, line: ChatLine, s: State, together: boolean, fresh: bo
   setAttribute(time, 'datetime', at.toISOString());
   const words = pieces(line.text).map(({ text, href }) =>
     (href ? h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, raw(text)) : raw(text)));
-  const text = h('div', { class: 'bubble' }, ...words, line.edited !== undefined && h('span', { class: 'edited' }, t('chat.edited')));
+  const text = h('div', { class: 'bubble' }, ...words, line.edited !== undefined && h('span', { class: 'edited' }, t('chat.edited')),
+    s.encryption.mode === 'encrypted' && !line.sealed && h('span', { class: 'unencrypted' }, t('e2ee.chat.plain')));
   text.dir = 'auto';
   return h('li', { class: `line${own ? ' own' : ''}`, data: { id: line.id } },
     fresh && h('div', { class: 'unseen' }, t('chat.unseen')),

@@ -11,6 +11,7 @@ import { chatView } from './chat';
 import { controlsView } from './controls';
 import { knockStrip } from './door';
 import { h, setText } from './dom';
+import { encryptionStrip, lockButton } from './encryption';
 import { icon } from './icons';
 import { peopleView } from './people';
 import { stageView } from './stage';
@@ -30,8 +31,10 @@ export function meetingView(app: App): View {
   const outsideCount = h('span');
   const outsideMark = h('span', { class: 'recording-mark outside', hidden: true }, icon('globe'), outsideCount);
   outsideMark.setAttribute('aria-hidden', 'true');
+  const lock = lockButton(app);
+  const protection = encryptionStrip(app);
   const recording = h('div', { class: 'recording', role: 'status', live: 'polite' },
-    h('div', { class: 'marks' }, recordingMark, broadcastMark, outsideMark), recordingSaid);
+    h('div', { class: 'marks' }, lock.element, recordingMark, broadcastMark, outsideMark), recordingSaid);
   const sharing = h('div', { class: 'strip', hidden: true }, icon('screen'), h('span', {}, t('meeting.sharing')),
     h('button', { class: 'button small', type: 'button', on: { click: () => void app.set('screen', false) } }, t('control.share.stop')));
   const sound = h('div', { class: 'strip', hidden: true }, icon('sound'), h('span', {}, t('meeting.sound.blocked')),
@@ -43,7 +46,7 @@ export function meetingView(app: App): View {
   const element = h('div', { class: 'meeting' },
     h('main', { class: 'meeting-main' },
       recording,
-      h('div', { class: 'strips' }, banner, knocks.element, away.element, sharing, sound),
+      h('div', { class: 'strips' }, banner, knocks.element, protection.element, away.element, sharing, sound),
       stage.element, air.element),
     side, controls.element);
   let panel: { kind: State['panel']; view: View } | null = null;
@@ -81,6 +84,8 @@ export function meetingView(app: App): View {
       setText(recordingSaid, raw(said.filter((x) => x !== false).join('. ')));
       sharing.hidden = !s.own.screen.on || s.own.screen.busy;
       sound.hidden = !s.soundBlocked;
+      lock.update(s);
+      protection.update(s);
       knocks.update(s);
       away.update(s);
       air.update(s);

@@ -7,6 +7,7 @@ import { language } from '../i18n';
 import type { State } from '../state';
 import { breakoutsView } from './breakouts';
 import { h } from './dom';
+import { encryptionDialog } from './encryptiondialog';
 import { meetingView } from './meeting';
 import { networkView } from './network';
 import { overView } from './over';
@@ -38,7 +39,7 @@ export function mount(app: App, body: HTMLElement): void {
       }
       document.documentElement.lang = language();
       screen = screens[s.screen](app);
-      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app)];
+      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app)];
       body.prepend(screen.element, ...dialogs.map((view) => view.element));
     }
     screen?.update(s);

@@ -25,10 +25,11 @@ export interface StageView extends View {
 
 export function stageView(app: App): StageView {
   const more = h('div', { class: 'tile more' });
+  const link = h('p', { class: 'code' });
   const invite = h('div', { class: 'invite' },
     h('h2', {}, t('meeting.alone.title')),
     h('p', {}, t('meeting.alone.text')),
-    h('p', { class: 'code' }, raw(linkOf(app.state.room))),
+    link,
     h('button', { class: 'button primary', type: 'button', data: { action: 'invite' }, on: { click: () => void app.meetings.copyLink() } },
       icon('link'), h('span', {}, t('control.copy'))));
   const element = h('section', { class: 'stage', label: t('meeting.stage') });
@@ -112,6 +113,7 @@ export function stageView(app: App): StageView {
     element,
     aside: () => aside.toggle(),
     update(s) {
+      setText(link, raw(linkOf(s.room, null, s.encryption.pin)));
       draw(s);
       last = s;
     },

@@ -1,0 +1,33 @@
+// Tells the user of changes in the protection of a meeting, and keeps the meeting's link and the
+// tab's storage as strict as the meeting is.
+
+import { t } from '../i18n';
+import type { Text } from '../i18n';
+import { fragmentOf } from '../route';
+import { rememberPin } from '../settings';
+import type { State } from '../state';
+
+export interface Announcer {
+  notice(text: Text): void;
+  playWarning(): void;
+}
+
+/** Returns a function to call with every new state. */
+export function encryptionAnnouncer(to: Announcer): (s: State) => void {
+  let before: State['encryption'] | null = null;
+  return ({ screen, room, encryption: now }) => {
+    const was = before;
+    before = screen === 'meeting' ? now : null;
+    if (screen !== 'meeting' || was === now) return;
+    if (now.pin !== (was?.pin ?? '')) {
+      rememberPin(room, now.pin);
+      history.replaceState(null, '', location.pathname + location.search + fragmentOf(now.pin));
+    }
+    if (!was) return;
+    const joinedWithout = was.mode === 'starting' && now.policy === 'off';
+    const fellBack = now.mode === 'fallback' && was.mode !== 'fallback' && !joinedWithout;
+    if (fellBack || now.alarms.some((alarm) => !was.alarms.includes(alarm))) to.playWarning();
+    if (now.mode === 'encrypted' && was.mode === 'fallback') to.notice(t('e2ee.notice.returned'));
+    if (now.log.some((change) => change.kind === 'restarted' && !was.log.includes(change))) to.notice(t('e2ee.notice.restarted'));
+  };
+}

@@ -1,0 +1,47 @@
+// Turns the frame worker's reports into alarms. Single bad frames are only dropped and counted:
+// an alarm needs a pattern that packet loss, a change of keys or a rebound slot does not produce.
+
+import type { Source } from '../wire';
+import type { SlotReport } from './frames';
+import type { AlarmKind } from './status';
+
+const windowReports = 10; // about one a second
+const forgedInWindow = 3;
+const replayedInWindow = 10;
+const swappedReports = 3;
+const undecryptableReports = 8;
+
+/** What the node says that a slot plays. */
+export interface SlotOwner { readonly participant: string; readonly source: Source }
+
+interface Observation { readonly report: SlotReport; readonly owner: SlotOwner }
+
+export class FrameWatch {
+  private history: Observation[][] = []; // the newest last
+
+  /** Returns the alarms that are due, each with the participant that the node names for the slot. */
+  observe(reports: readonly SlotReport[], ownerOf: (mid: string) => SlotOwner | null): { kind: AlarmKind; participant: string }[] {
+    const now = reports.flatMap((report) => {
+      const owner = ownerOf(report.mid);
+      return owner ? [{ report, owner }] : [];
+    });
+    this.history = [...this.history, now].slice(-windowReports);
+    return now.flatMap((latest) => {
+      const { participant } = latest.owner;
+      const past = this.history.map((slots) => slots.find((o) => o.report.mid === latest.report.mid && o.owner.participant === participant));
+      const total = (count: 'forged' | 'replayed') => past.reduce((sum, o) => sum + (o?.report[count] ?? 0), 0);
+      const lasts = (n: number, holds: (o: Observation) => boolean) => past.length >= n && past.slice(-n).every((o) => o !== undefined && holds(o));
+      const due: [AlarmKind, boolean][] = [
+        ['tampered', latest.report.forged > 0 && total('forged') >= forgedInWindow],
+        ['replayed', latest.report.replayed > 0 && total('replayed') >= replayedInWindow],
+        ['swapped', lasts(swappedReports, (o) => isSwapped(o) && o.report.origin?.participant === latest.report.origin?.participant)],
+        ['undecryptable', lasts(undecryptableReports, ({ report }) => report.undecryptable > 0 && report.decrypted + report.plaintext === 0)],
+      ];
+      return due.filter(([, is]) => is).map(([kind]) => ({ kind, participant }));
+    });
+  }
+}
+
+function isSwapped({ report: { origin }, owner }: Observation): boolean {
+  return origin !== null && (origin.participant !== owner.participant || origin.source !== owner.source);
+}

@@ -1,0 +1,153 @@
+// This client's membership of the meeting's MLS group: makes and checks KeyPackages, commits and
+// Welcomes. Calls must not overlap.
+
+import { base64url, fromBase64 } from '../account/bytes';
+import type { E2EEAdd, E2EETaskEvent } from '../wire';
+import { encodeCredential, newGroupId, parseCredential, parseGroupId } from './format';
+import type { Applicant, Mls, MlsEpoch, PendingCommit } from './mls';
+import { isWeaker } from './status';
+import type { AlarmKind, GroupMember, Pin } from './status';
+
+const maxLeaves = 1 << 12; // what a KID can name
+
+/** A message that breaks the rules of the group, with the alarm that it calls for. */
+export class Violation extends Error {
+  readonly kind: AlarmKind;
+
+  constructor(kind: AlarmKind, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** An epoch that has passed the checks. */
+export interface Epoch {
+  /** As signaling counts. */
+  readonly number: number;
+  readonly pin: Pin;
+  readonly mls: MlsEpoch;
+  /** By leaf index. */
+  readonly members: ReadonlyMap<number, GroupMember>;
+}
+
+export interface MembershipHooks {
+  pin(): Pin;
+  /** Reports whether a participant may be given the keys. */
+  mayAdd(member: GroupMember): boolean;
+}
+
+export class Membership {
+  private readonly mls: Mls;
+  private readonly room: string;
+  private readonly self: GroupMember;
+  private readonly hooks: MembershipHooks;
+  private applicant: Applicant | null = null;
+  private entered: Epoch | null = null;
+  private pending: PendingCommit | null = null;
+  private lastEpoch = 0;
+
+  constructor(mls: Mls, room: string, self: GroupMember, hooks: MembershipHooks) {
+    this.mls = mls;
+    this.room = room;
+    this.self = self;
+    this.hooks = hooks;
+  }
+
+  /** Null outside the group. */
+  get current(): Epoch | null {
+    return this.entered;
+  }
+
+  /** Leaves the group, if in one, and returns a new KeyPackage. */
+  async apply(): Promise<string> {
+    this.leave();
+    this.applicant = await this.mls.newApplicant(async () => encodeCredential(this.self));
+    return base64url(this.applicant.keyPackage);
+  }
+
+  /** Makes the commit that a task asks for. It takes effect when `applyCommit` gets it back. */
+  async commit(task: E2EETaskEvent): Promise<PendingCommit & { refused: string[] }> {
+    this.checkOrder(task.epoch);
+    const base = task.create
+      ? await this.applicant?.createGroup(newGroupId({ room: this.room, pin: this.hooks.pin(), epochOffset: task.epoch - 1 }))
+      : this.entered?.mls;
+    if (!base || (!task.create && task.epoch !== this.lastEpoch + 1)) throw new Violation('handshake', 'the task does not fit the group');
+    const members = membersOf(base);
+    const removed = [...members].filter(([leaf, m]) => leaf !== base.ownLeaf && task.remove.includes(m.participant)).map(([leaf]) => leaf);
+    const present = new Set([...members].filter(([leaf]) => !removed.includes(leaf)).map(([, m]) => m.participant));
+    const commit = (adds: readonly E2EEAdd[]) => base.commit(removed, adds.map((add) => fromBase64(add.keyPackage)));
+
+    let adds: E2EEAdd[] = [];
+    for (const add of task.add) {
+      if (present.has(add.participant) || !await this.isAcceptable(add)) continue;
+      adds.push(add);
+      present.add(add.participant);
+    }
+    const pending = await commit(adds).catch(async () => {
+      // One KeyPackage that only the full validation refuses must not keep the others out.
+      const candidates = adds;
+      adds = [];
+      for (const add of candidates) await commit([...adds, add]).then(() => adds.push(add), () => undefined);
+      return commit(adds);
+    });
+    this.pending?.next.erase();
+    this.pending = pending;
+    return { ...pending, refused: task.add.filter((add) => !adds.includes(add)).map((add) => add.participant) };
+  }
+
+  async applyCommit(epoch: number, commit: string): Promise<Epoch> {
+    this.checkOrder(epoch);
+    const { pending } = this;
+    if (pending && base64url(pending.commit) === commit) {
+      this.pending = null;
+      return this.enter(epoch, pending.next);
+    }
+    if (!this.entered) throw new Violation('handshake', 'a commit arrived outside the group');
+    return this.enter(epoch, await this.entered.mls.process(fromBase64(commit)));
+  }
+
+  async applyWelcome(epoch: number, welcome: string): Promise<Epoch> {
+    this.checkOrder(epoch);
+    if (!this.applicant) throw new Violation('handshake', 'a Welcome arrived without a KeyPackage');
+    return this.enter(epoch, await this.applicant.join(fromBase64(welcome)));
+  }
+
+  /** Zeroizes the secrets of the group. */
+  leave(): void {
+    this.entered?.mls.erase();
+    this.pending?.next.erase();
+    this.applicant = this.entered = this.pending = null;
+  }
+
+  private checkOrder(epoch: number): void {
+    if (epoch <= this.lastEpoch) throw new Violation('rollback', `epoch ${epoch} does not follow epoch ${this.lastEpoch}`);
+  }
+
+  private async isAcceptable({ participant, keyPackage }: E2EEAdd): Promise<boolean> {
+    try {
+      const member = parseCredential((await this.mls.inspect(fromBase64(keyPackage))).credential);
+      return member.participant === participant && this.hooks.mayAdd(member);
+    } catch {
+      return false;
+    }
+  }
+
+  private enter(number: number, mls: MlsEpoch): Epoch {
+    const { room, pin, epochOffset } = parseGroupId(mls.groupId);
+    if (isWeaker(pin, this.hooks.pin())) throw new Violation('downgrade', 'the group is weaker than the meeting requires');
+    this.checkOrder(epochOffset + mls.epoch);
+    if (room !== this.room || number !== epochOffset + mls.epoch) throw new Violation('handshake', 'the group is of another room or epoch');
+    const epoch = { number, pin, mls, members: membersOf(mls) };
+    this.leave();
+    this.entered = epoch;
+    this.lastEpoch = number;
+    return epoch;
+  }
+}
+
+function membersOf({ leaves }: MlsEpoch): Map<number, GroupMember> {
+  const members = new Map(leaves.map((leaf) => [leaf.index, parseCredential(leaf.credential)]));
+  if (new Set([...members.values()].map((m) => m.participant)).size < members.size) throw new Violation('hidden', 'two leaves name one participant');
+  if (leaves.some((leaf) => leaf.index >= maxLeaves)) throw new Violation('handshake', 'the group is too large');
+  return members;
+}

@@ -1,0 +1,316 @@
+// End-to-end encryption for one signaling session (docs/reference/e2ee-protocol.md). Handles the
+// node's encryption events strictly in order, passes keys to the frame worker and to chat, and
+// reports the status and every alarm to the store.
+
+import { base64url, equal, utf8 } from '../account/bytes';
+import { Failure, failureOf } from '../api';
+import type { Signaling } from '../signaling';
+import type { Action, State } from '../state';
+import type { Store } from '../store';
+import { trace } from '../trace';
+import type { E2EETaskEvent, EncryptionState, JoinOK, ServerEvent } from '../wire';
+import { ChatKeys } from './chatkeys';
+import { securityCode } from './format';
+import type { FrameCrypto, FrameHooks, SlotReport } from './frames';
+import { FrameWatch } from './framewatch';
+import { Membership, Violation } from './membership';
+import type { Epoch } from './membership';
+import { Messages } from './messages';
+import type { Mls } from './mls';
+import { RosterWatch } from './rosterwatch';
+import { isWeaker, pinOfPolicy } from './status';
+import type { Alarm, EncryptionUpdate, MembershipChange, Pin } from './status';
+import { TextChannel } from './textchannel';
+import { Transitions } from './transitions';
+
+const partChars = 60_000; // of a commit in one request, within the 64 KiB of a frame
+const keyWaitMs = 15_000;
+const retryRefusedMs = 5000;
+const rosterCheckMs = 1000;
+const noContext = new Uint8Array();
+
+/** What a browser needs for end-to-end encryption; see support.ts. */
+export interface Capability {
+  readonly mls: Mls;
+  createFrames(hooks: FrameHooks): FrameCrypto;
+}
+
+export interface SessionHooks {
+  request: Signaling['request'];
+  /** The client can use the others' media from now on. */
+  started(): void;
+  /** The session cannot go on and must be replaced by a new one. */
+  failed(reason: string): void;
+}
+
+const historyKey = (mls: Epoch['mls']) => mls.exportSecret('sotto chat history 1', noContext, 16);
+
+export class EncryptionSession {
+  readonly frames: FrameCrypto;
+  readonly text: TextChannel;
+  private readonly store: Store<State, Action>;
+  private readonly hooks: SessionHooks;
+  private readonly membership: Membership;
+  private readonly transitions: Transitions;
+  private readonly chatKeys = new ChatKeys();
+  private readonly rosterWatch = new RosterWatch();
+  private readonly frameWatch = new FrameWatch();
+  private rosterTimer: ReturnType<typeof setInterval> | undefined;
+  private queue: Promise<unknown> = Promise.resolve();
+  private state: EncryptionState | null = null; // the latest, without a fallback that the pin forbids
+  private previous: Epoch | null = null; // the epoch entered last, also after leaving its group
+  private waiting: (() => void)[] = []; // for the next change of the status
+  private hasStarted = false;
+  private closed = false;
+
+  constructor(capability: Capability, store: Store<State, Action>, { room, participant, roster }: JoinOK, hooks: SessionHooks) {
+    this.store = store;
+    this.hooks = hooks;
+    this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), failed: hooks.failed });
+    this.transitions = new Transitions(this.frames, () => this.publish());
+    this.membership = new Membership(capability.mls, room, { participant, name: roster.find((p) => p.id === participant)?.name ?? '' }, {
+      pin: () => this.pin,
+      mayAdd: (member) => {
+        const known = this.rosterWatch.knows(member.participant, performance.now());
+        if (!known) this.alarm({ kind: 'hidden', name: member.name });
+        return known;
+      },
+    });
+    const messages = new Messages(this.chatKeys, {
+      sendEpoch: () => this.chatEpoch(),
+      keysSettled: () => this.waitFor(() => this.membership.current !== null),
+      plaintextAllowed: () => this.pin === '',
+      alarm: (alarm) => this.alarm(alarm),
+    });
+    this.text = new TextChannel(messages, hooks.request, () => store.get());
+  }
+
+  /** Call when the store has the reply to `join`. */
+  start(state: EncryptionState): void {
+    this.rosterTimer = setInterval(() => this.checkRoster(), rosterCheckMs);
+    this.noteRoster();
+    this.enqueue(() => this.follow(state));
+    this.enqueue(() => this.offerKeyPackage());
+  }
+
+  /** Reports whether the client has had keys, or plaintext, at any time. */
+  get started(): boolean {
+    return this.hasStarted;
+  }
+
+  /** Takes every event of the session, after the store has. */
+  handle(e: ServerEvent): void {
+    switch (e.type) {
+      case 'joined': case 'left': case 'moved': case 'breakouts':
+        return this.noteRoster();
+      case 'encryption':
+        return this.enqueue(async () => {
+          await this.follow(e.encryption);
+          this.send(this.hooks.request('e2ee.ready', { step: e.encryption.step }));
+        });
+      case 'e2eeTask':
+        return this.enqueue(() => this.commit(e));
+      case 'e2eeCommit':
+        return this.enqueue(() => this.advance(e.epoch, this.membership.applyCommit(e.epoch, e.commit), ''));
+      case 'e2eeWelcome':
+        return this.enqueue(() => this.advance(e.epoch, this.membership.applyWelcome(e.epoch, e.welcome), e.chatKeys));
+      case 'e2eeReset':
+        if (e.reason !== 'refused') return this.enqueue(() => this.offerKeyPackage());
+        this.alarm({ kind: 'refused', name: '' });
+        setTimeout(() => this.enqueue(() => this.offerKeyPackage()), retryRefusedMs);
+        return;
+      default:
+    }
+  }
+
+  /** A key of the current epoch for an application's own use, such as data channels. */
+  async exportKey(label: string): Promise<{ epoch: number; key: Uint8Array }> {
+    await this.waitFor(() => this.membership.current !== null);
+    // In the queue, so that the epoch is not erased meanwhile.
+    const result = this.queue.then(async () => {
+      const epoch = this.membership.current;
+      if (!epoch) throw new Failure('e2ee_no_key');
+      return { epoch: epoch.number, key: await epoch.mls.exportSecret('sotto application 1', utf8(label), 32) };
+    });
+    this.queue = result.catch(() => undefined);
+    return result;
+  }
+
+  close(): void {
+    this.closed = true;
+    clearInterval(this.rosterTimer);
+    this.transitions.close();
+    this.frames.close();
+    for (const wake of this.waiting) wake();
+    void this.queue.then(() => {
+      this.membership.leave();
+      this.chatKeys.erase();
+    });
+  }
+
+  private get pin(): Pin {
+    return this.store.get().encryption.pin;
+  }
+
+  private get inFallback(): boolean {
+    return this.pin === '' && (this.state?.fallback.length ?? 0) > 0;
+  }
+
+  private enqueue(work: () => Promise<void>): void {
+    this.queue = this.queue.then(() => (this.closed ? undefined : work())).catch((e: unknown) => {
+      trace('e2ee failed', String(e));
+      this.alarm({ kind: e instanceof Violation ? e.kind : 'handshake', name: '' });
+    }).then(() => this.publish());
+  }
+
+  // The queue never waits for the network: a reply may be behind events that are queued here.
+  private send(reply: Promise<unknown>): void {
+    reply.catch((e: unknown) => trace('e2ee request refused', failureOf(e).code));
+  }
+
+  private async follow(state: EncryptionState): Promise<void> {
+    await this.raisePin(pinOfPolicy(state));
+    if (state.epoch < (this.state?.epoch ?? 0)) throw new Violation('rollback', `the state names epoch ${state.epoch}`);
+    if (isWeaker(pinOfPolicy(state), this.pin) || (this.pin !== '' && state.fallback.length > 0)) this.alarm({ kind: 'downgrade', name: '' });
+    this.state = this.pin === '' ? state : { ...state, policy: 'required', fallback: [] };
+    // The user learns of a fallback before any plaintext is sent.
+    if (this.inFallback) this.update({ set: { mode: 'fallback', causes: state.fallback, policy: state.policy } });
+    await this.transitions.follow(this.state);
+  }
+
+  private async raisePin(pin: Pin): Promise<void> {
+    if (!isWeaker(this.pin, pin)) return;
+    this.update({ set: { pin } });
+    await this.transitions.endPlaintext();
+  }
+
+  private async offerKeyPackage(): Promise<void> {
+    const keyPackage = await this.membership.apply();
+    this.hooks.request('e2ee.key', { keyPackage }).catch((e: unknown) => this.closed || this.hooks.failed(`e2ee.key: ${failureOf(e).code}`));
+  }
+
+  private async commit(task: E2EETaskEvent): Promise<void> {
+    const { commit, welcome, next, refused } = await this.membership.commit(task);
+    const rest = {
+      commit: base64url(commit),
+      welcome: welcome ? base64url(welcome) : '',
+      chatKeys: welcome ? await this.chatKeys.wrap(await historyKey(next)) : '',
+    };
+    for (let more = true; more;) {
+      const part = { ...rest };
+      let space = partChars;
+      for (const field of ['commit', 'welcome', 'chatKeys'] as const) {
+        [part[field], rest[field]] = [rest[field].slice(0, space), rest[field].slice(space)];
+        space -= part[field].length;
+      }
+      more = Object.values(rest).some((text) => text !== '');
+      this.send(this.hooks.request('e2ee.commit', { task: task.task, ...part, refused, more }));
+    }
+  }
+
+  private async advance(number: number, next: Promise<Epoch>, chatKeys: string): Promise<void> {
+    const epoch = await next.catch((e: unknown) => {
+      // Asking for a new leaf helps against a bad message, not against a node that insists on less.
+      if (!(e instanceof Violation && ['rollback', 'downgrade'].includes(e.kind))) this.send(this.hooks.request('e2ee.reset', { epoch: number }));
+      throw e;
+    });
+    const { mls, members } = epoch;
+    await this.raisePin(epoch.pin);
+    this.chatKeys.add(number, await mls.exportSecret('sotto chat 1', noContext, 16));
+    if (chatKeys) await this.chatKeys.unwrap(await historyKey(mls), chatKeys, number).catch(() => this.alarm({ kind: 'message', name: '' }));
+    await this.frames.addEpoch({
+      epoch: number, ownLeaf: mls.ownLeaf, baseKey: await mls.exportSecret('SFrame 1.0 Base Key', noContext, 16),
+      senders: new Map([...members].map(([leaf, member]) => [leaf, member.participant])),
+    });
+    trace('e2ee epoch', number);
+    this.update({ log: changesBetween(this.previous, epoch) });
+    this.previous = epoch;
+    this.checkRoster();
+    await this.transitions.entered(number);
+  }
+
+  private async chatEpoch(): Promise<number | null> {
+    await this.waitFor(() => this.inFallback || this.membership.current !== null);
+    if (this.inFallback) return null;
+    const epoch = this.membership.current;
+    if (!epoch || this.store.get().encryption.paused) throw new Failure('e2ee_no_key');
+    return epoch.number;
+  }
+
+  // Resolves when the events so far are handled and a condition holds, or after keyWaitMs.
+  private async waitFor(condition: () => boolean): Promise<void> {
+    const deadline = performance.now() + keyWaitMs;
+    for (await this.queue; !condition() && !this.closed && performance.now() < deadline; await this.queue) {
+      await new Promise<void>((resolve) => {
+        this.waiting.push(resolve);
+        setTimeout(resolve, deadline - performance.now());
+      });
+    }
+  }
+
+  private noteRoster(): void {
+    const { people, breakouts } = this.store.get();
+    this.rosterWatch.update(people.map((p) => p.id), breakouts.rooms.length > 0, performance.now());
+  }
+
+  // Under the policy off the node orders no commits, so departed members keep their leaves.
+  private checkRoster(): void {
+    const members = this.inFallback ? [] : [...this.previous?.members.values() ?? []];
+    const hidden = members.filter((member) => !this.rosterWatch.knows(member.participant, performance.now()));
+    if (this.store.get().encryption.paused === hidden.length > 0) return;
+    for (const { name } of hidden) this.alarm({ kind: 'hidden', name });
+    this.update({ set: { paused: hidden.length > 0 } });
+    void this.transitions.pause(hidden.length > 0);
+  }
+
+  private checkFrames(reports: readonly SlotReport[]): void {
+    const { slots, people, link } = this.store.get();
+    // Without signaling, the slots and the keys may be out of date.
+    const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => {
+      const slot = slots.find((s) => s.mid === mid);
+      const source = people.find((p) => p.id === slot?.participant)?.tracks.find((t) => t.id === slot?.track)?.source;
+      return slot && source ? { participant: slot.participant, source } : null;
+    });
+    for (const { kind, participant } of due) this.alarm({ kind, name: people.find((p) => p.id === participant)?.name ?? '' });
+  }
+
+  private publish(): void {
+    const epoch = this.membership.current;
+    const { mode } = this.transitions;
+    this.update({
+      set: {
+        mode, policy: this.state?.policy ?? 'preferred', epoch: this.previous?.number ?? 0,
+        ...(mode !== 'fallback' && { causes: [] }), // the last ones stay while plaintext drains
+        code: epoch ? securityCode(epoch.mls.authenticator) : '', members: [...epoch?.members.values() ?? []],
+      },
+    });
+    for (const wake of this.waiting.splice(0)) wake();
+    if (this.hasStarted || mode === 'starting' || this.closed) return;
+    this.hasStarted = true;
+    this.hooks.started();
+  }
+
+  private alarm(alarm: Alarm): void {
+    trace('e2ee alarm', alarm.kind);
+    this.update({ alarm });
+  }
+
+  private update(update: EncryptionUpdate): void {
+    if (!this.closed) this.store.dispatch({ type: 'encryption', update });
+  }
+}
+
+// A restart is recognized by the group ID, so that the node cannot conceal one.
+function changesBetween(before: Epoch | null, after: Epoch): MembershipChange[] {
+  const at = Date.now();
+  const onlyIn = (a: Epoch | null, b: Epoch | null) => {
+    const others = new Set([...b?.members.values() ?? []].map((m) => m.participant));
+    return [...a?.members.values() ?? []].filter((m) => !others.has(m.participant));
+  };
+  const restarted = before !== null && !equal(before.mls.groupId, after.mls.groupId);
+  return [
+    ...(restarted ? [{ at, kind: 'restarted' as const, name: '' }] : []),
+    ...onlyIn(before, after).map(({ name }) => ({ at, kind: 'removed' as const, name })),
+    ...onlyIn(after, before).map(({ name }) => ({ at, kind: 'added' as const, name })),
+  ];
+}

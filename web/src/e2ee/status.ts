@@ -1,0 +1,102 @@
+// What the user is shown of end-to-end encryption. Plain data, part of the page's state.
+
+import type { EncryptionPolicy, EncryptionState, FallbackCause } from '../wire';
+
+/** The weakest protection that a client accepts in a meeting. It only rises. */
+export type Pin = '' | 'required' | 'zero-trust';
+
+const pins: readonly Pin[] = ['', 'required', 'zero-trust'];
+
+export const pinOf = (text: string | null | undefined): Pin => pins.find((pin) => pin === text) ?? '';
+export const isWeaker = (a: Pin, b: Pin): boolean => pins.indexOf(a) < pins.indexOf(b);
+export const strongest = (a: Pin, b: Pin): Pin => (isWeaker(a, b) ? b : a);
+
+export function pinOfPolicy({ policy, zeroTrust }: { policy: EncryptionPolicy; zeroTrust?: boolean }): Pin {
+  if (policy !== 'required') return '';
+  return zeroTrust ? 'zero-trust' : 'required';
+}
+
+/**
+ * - `starting`: waiting for keys; nothing is sent.
+ * - `encrypted`: media and chat are end-to-end encrypted.
+ * - `fallback`: they are encrypted hop by hop only, for the reasons in `causes`.
+ * - `unsupported`: the same, because this browser cannot encrypt.
+ */
+export type EncryptionMode = 'starting' | 'encrypted' | 'fallback' | 'unsupported';
+
+/** A holder of the meeting's keys, as the MLS tree names it. */
+export interface GroupMember {
+  readonly participant: string;
+  /** The name at the time of joining. */
+  readonly name: string;
+}
+
+export interface MembershipChange {
+  /** Milliseconds since the Unix epoch. */
+  readonly at: number;
+  readonly kind: 'added' | 'removed' | 'restarted';
+  /** The member's name; empty for a restart. */
+  readonly name: string;
+}
+
+/** Evidence that the node or a member does not follow the protocol. */
+export type AlarmKind =
+  | 'tampered' // media frames fail authentication
+  | 'replayed' // media frames or messages arrive a second time
+  | 'swapped' // a slot plays another participant than the node says
+  | 'undecryptable' // a participant's media has not been decryptable for some time
+  | 'message' // a chat message or caption is forged or altered
+  | 'hidden' // the group has, or was to get, a member that is not in the participant list
+  | 'rollback' // the node orders an earlier epoch
+  | 'downgrade' // the node offers less protection than the meeting requires
+  | 'handshake' // a commit or Welcome is invalid
+  | 'refused'; // the members refuse this client's KeyPackage
+
+export interface Alarm {
+  readonly kind: AlarmKind;
+  /** The participant concerned; empty if there is none. */
+  readonly name: string;
+}
+
+export interface EncryptionStatus {
+  readonly mode: EncryptionMode;
+  readonly policy: EncryptionPolicy;
+  readonly pin: Pin;
+  readonly causes: readonly FallbackCause[];
+  /** The newest epoch that this client has entered; 0 if none. */
+  readonly epoch: number;
+  /** The security code of that epoch: six groups of five digits. Empty outside the group. */
+  readonly code: string;
+  readonly members: readonly GroupMember[];
+  /** Nothing is sent, because a member is missing from the participant list. */
+  readonly paused: boolean;
+  /** The oldest first. */
+  readonly log: readonly MembershipChange[];
+  /** Those that the user has not dismissed. */
+  readonly alarms: readonly Alarm[];
+}
+
+export const initialEncryption: EncryptionStatus = {
+  mode: 'starting', policy: 'preferred', pin: '', causes: [], epoch: 0, code: '', members: [], paused: false, log: [], alarms: [],
+};
+
+export type EncryptionUpdate =
+  | { readonly set: Partial<Omit<EncryptionStatus, 'log'>> }
+  | { readonly log: readonly MembershipChange[] }
+  | { readonly alarm: Alarm };
+
+const maxLog = 200;
+const maxAlarms = 8;
+
+export function updateEncryption(s: EncryptionStatus, update: EncryptionUpdate): EncryptionStatus {
+  if ('set' in update) return { ...s, ...update.set, pin: strongest(s.pin, update.set.pin ?? '') };
+  if ('log' in update) return { ...s, log: [...s.log, ...update.log].slice(-maxLog) };
+  const { alarm } = update;
+  if (s.alarms.some(({ kind, name }) => kind === alarm.kind && name === alarm.name)) return s;
+  return { ...s, alarms: [...s.alarms, alarm].slice(-maxAlarms) };
+}
+
+/** The status of a session that takes no part: for want of the browser's support, or of the server's. */
+export function withoutEncryption(offered: EncryptionState | undefined): EncryptionUpdate {
+  return { set: offered ? { mode: 'unsupported', policy: offered.policy } : { mode: 'fallback', policy: 'off', causes: [{ kind: 'policy' }] } };
+}

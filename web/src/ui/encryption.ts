@@ -1,0 +1,78 @@
+// The lock on the stage, and the banners about a fallback and about alarms.
+
+import type { App } from '../app';
+import type { EncryptionStatus } from '../e2ee/status';
+import { raw, t } from '../i18n';
+import type { Text } from '../i18n';
+import { h, setAttribute, setText } from './dom';
+import { icon } from './icons';
+import type { Icon } from './icons';
+import type { View } from './view';
+
+type Protection = 'starting' | 'encrypted' | 'fallback' | 'alarm';
+
+const glyphs: Record<Protection, Icon> = { starting: 'clock', encrypted: 'lock', fallback: 'unlock', alarm: 'warning' };
+
+/** The state in one word, with its icon and its title. */
+export function summarize({ mode, alarms, paused }: EncryptionStatus): { protection: Protection; glyph: Icon; title: Text } {
+  const protection = alarms.length > 0 || paused ? 'alarm' : mode === 'unsupported' ? 'fallback' : mode;
+  return { protection, glyph: glyphs[protection], title: t(`e2ee.state.${protection}`) };
+}
+
+/** Why the meeting is not end-to-end encrypted, one sentence a cause. */
+export function describeCauses({ mode, causes }: EncryptionStatus): Text[] {
+  if (mode === 'unsupported') return [t('e2ee.cause.browser')];
+  return causes.map(({ kind, name = '' }) => t(`e2ee.cause.${kind}`, { name }));
+}
+
+export function describeAlarms({ alarms, paused }: EncryptionStatus): Text[] {
+  const texts = alarms.map(({ kind, name }) => t(`e2ee.alarm.${kind}`, { name: name || t('e2ee.alarm.unknown') }));
+  return paused ? [...texts, t('e2ee.paused')] : texts;
+}
+
+export function lockButton(app: App): View {
+  const element = h('button', { class: 'lock', type: 'button', data: { action: 'encryption' }, on: { click: () => app.dialog('encryption') } });
+  let drawn = '';
+  return {
+    element,
+    update({ encryption }) {
+      const { protection, glyph, title } = summarize(encryption);
+      if (protection === drawn) return;
+      drawn = protection;
+      element.dataset['protection'] = protection;
+      element.replaceChildren(icon(glyph));
+      setAttribute(element, 'title', title);
+      setAttribute(element, 'aria-label', title);
+    },
+  };
+}
+
+/** A dismissed fallback is shown again when its causes change. */
+export function encryptionStrip(app: App): View {
+  const title = h('strong');
+  const words = h('bdi');
+  let shown = '';
+  let dismissed = '';
+  const dismiss = () => {
+    if (app.state.encryption.alarms.length === 0) dismissed = shown;
+    app.store.dispatch({ type: 'encryption', update: { set: { alarms: [] } } });
+  };
+  const close = h('button', { class: 'plain', type: 'button', label: t('control.close'), title: t('control.close'), data: { action: 'dismiss' }, on: { click: dismiss } }, icon('close'));
+  const element = h('div', { class: 'strip encryption', hidden: true }, icon('warning'), h('span', { role: 'alert' }, title, raw(' '), words),
+    h('button', { class: 'button small', type: 'button', data: { action: 'encryption-details' }, on: { click: () => app.dialog('encryption') } }, t('e2ee.details')),
+    close);
+  return {
+    element,
+    update({ encryption }) {
+      const summary = summarize(encryption);
+      const texts = summary.protection === 'alarm' ? describeAlarms(encryption).slice(-2) : describeCauses(encryption).slice(0, 2);
+      shown = texts.join(' ');
+      if (encryption.mode === 'encrypted') dismissed = '';
+      element.hidden = shown === '' || shown === dismissed;
+      element.dataset['protection'] = summary.protection;
+      close.hidden = encryption.paused;
+      setText(title, element.hidden ? raw('') : summary.title);
+      setText(words, raw(element.hidden ? '' : shown));
+    },
+  };
+}

@@ -1,0 +1,102 @@
+// What the lock means: the state, the security code, the key holders, the log of membership
+// changes, and for hosts the room's policy.
+
+import type { App } from '../app';
+import { isWeaker, pinOf } from '../e2ee/status';
+import type { GroupMember } from '../e2ee/status';
+import { failureOf } from '../api';
+import { clock, raw, t } from '../i18n';
+import type { Text } from '../i18n';
+import type { State } from '../state';
+import { dialog } from './dialog';
+import { h, setText } from './dom';
+import { describeAlarms, describeCauses, summarize } from './encryption';
+import { icon } from './icons';
+import type { View } from './view';
+
+const choices = ['off', 'preferred', 'required', 'zero-trust'] as const;
+type Choice = (typeof choices)[number];
+
+const looks = { encrypted: '', starting: 'fair', fallback: 'fair', alarm: 'poor' } as const;
+
+export function encryptionDialog(app: App): View {
+  const verdict = h('div', { role: 'status' });
+  const reasons = h('ul', { class: 'reasons' });
+  const explanation = h('p', { class: 'help' });
+  const code = h('p', { class: 'security-code' });
+  const members = h('ul', { class: 'key-holders' });
+  const log = h('ol', { class: 'key-log' });
+  const group = h('div', { class: 'stack' },
+    h('section', {}, h('h3', {}, t('e2ee.code')), code, h('p', { class: 'help' }, t('e2ee.code.help'))),
+    h('section', {}, h('h3', {}, t('e2ee.members')), members),
+    h('details', {}, h('summary', {}, t('e2ee.log')), log));
+  const policy = policyForm(app);
+  const frame = dialog('encryption', t('e2ee.title'), () => app.dialog(''), verdict, reasons, explanation, group, policy.element);
+  let drawn: unknown[] = [];
+
+  const draw = (s: State) => {
+    const { encryption } = s;
+    const { protection, glyph, title } = summarize(encryption);
+    verdict.className = `verdict ${looks[protection]}`;
+    verdict.replaceChildren(icon(glyph), h('span', {}, title));
+    reasons.replaceChildren(...[...describeAlarms(encryption), ...describeCauses(encryption)].map((text) => h('li', {}, h('bdi', {}, text))));
+    reasons.hidden = reasons.childElementCount === 0;
+    setText(explanation, t(`e2ee.explain.${protection}`));
+    group.hidden = encryption.mode !== 'encrypted' || encryption.code === '';
+    code.replaceChildren(...encryption.code.split(' ').map((digits) => h('span', {}, raw(`${digits} `))));
+    members.replaceChildren(...encryption.members.map((member) => memberRow(s, member)));
+    log.replaceChildren(...[...encryption.log].reverse().map(({ at, kind, name }) =>
+      h('li', {}, h('time', {}, clock(new Date(at))), h('bdi', {}, t(`e2ee.log.${kind}`, { name })))));
+  };
+
+  return {
+    element: frame.element,
+    update(s) {
+      const open = s.dialog === 'encryption';
+      const now = [s.encryption, s.people, s.breakouts];
+      if (open && now.some((value, i) => value !== drawn[i])) {
+        drawn = now;
+        draw(s);
+      }
+      policy.update(s);
+      frame.show(open);
+    },
+  };
+}
+
+function memberRow({ people, me, breakouts }: State, { participant, name }: GroupMember): HTMLElement {
+  const listed = people.find((p) => p.id === participant);
+  let note: Text | false = false;
+  if (participant === me) note = t('chat.you');
+  else if (!listed) note = t(breakouts.rooms.length > 0 ? 'e2ee.member.elsewhere' : 'e2ee.member.unlisted');
+  else if (listed.name !== name) note = t('e2ee.member.renamed', { name });
+  return h('li', {}, h('bdi', {}, raw(listed?.name ?? name)), note && h('bdi', { class: 'help' }, note));
+}
+
+function policyForm(app: App): View {
+  const options = choices.map((value) => h('option', { value }, t(`e2ee.policy.${value}`)));
+  const select = h('select', { class: 'input', id: 'encryption-policy', on: { change: () => view.update(app.state) } }, ...options);
+  const help = h('p', { class: 'help' });
+  const apply = h('button', { class: 'button', type: 'submit', data: { action: 'apply-policy' } }, t('e2ee.policy.apply'));
+  const submit = (e: Event) => {
+    e.preventDefault();
+    const choice = select.value as Choice;
+    const fields = choice === 'zero-trust' ? { policy: 'required' as const, zeroTrust: true } : { policy: choice };
+    app.room.ask('encryption', fields).catch((error: unknown) => app.problem(failureOf(error).problem));
+  };
+  const element = h('form', { class: 'field', on: { submit } },
+    h('label', { for: 'encryption-policy' }, t('e2ee.policy')), h('div', { class: 'join-row' }, select, apply), help);
+  let current = '';
+  const view: View = {
+    element,
+    update({ role, encryption: { policy, pin, mode, causes } }) {
+      element.hidden = role !== 'host';
+      if (current !== (pin || policy)) select.value = current = pin || policy;
+      const blocked = mode === 'unsupported' || causes.some((cause) => cause.kind !== 'policy');
+      for (const option of options) option.disabled = isWeaker(pinOf(option.value), pin) || (blocked && pinOf(option.value) !== '');
+      apply.disabled = select.value === current;
+      setText(help, t(`e2ee.policy.${select.value as Choice}.help`));
+    },
+  };
+  return view;
+}
