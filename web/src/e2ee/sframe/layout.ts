@@ -80,6 +80,6 @@ const codecsByMimeType = new Map<string, Codec>([
 /** Identifies the codec of a frame from its metadata; null if it has no layout. */
 export function identifyCodec(mimeType: string | undefined, payloadType: number | undefined): Codec | null {
   const codec = codecsByMimeType.get(mimeType?.toLowerCase() ?? '') ?? null;
-  // A Chromium sender labels RED with the MIME type of the codec inside.
+  // The payload type decides, in case a browser labels RED with the codec inside.
   return codec === 'opus' && payloadType === RED_PAYLOAD_TYPE ? 'red' : codec;
 }
