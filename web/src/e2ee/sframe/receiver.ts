@@ -31,8 +31,8 @@ export class FrameReceiver {
   private readonly recovery: KeyFrameRecovery;
   private counts = createCounts();
   private origin: Origin | null = null;
-  /** The latest frames were repeats that began with a key frame, as the SFU's cache sends them. */
-  private inCachedRun = false;
+  /** When a recent key frame last came again, as it does from the SFU's key frame cache. */
+  private keyFrameRepeatedAt = -Infinity;
 
   constructor(ring: KeyRing, mid: string, requestKeyFrame: () => void) {
     this.ring = ring;
@@ -49,7 +49,6 @@ export class FrameReceiver {
       this.classifyRepeat(frame, arrival, outcome.first);
       return null;
     }
-    this.inCachedRun = false;
     let data = frame.data;
     if (outcome.kind === 'decrypted') {
       this.counts.decrypted++;
@@ -79,8 +78,9 @@ export class FrameReceiver {
     if (first?.slot === arrival.slot && first.rtpTimestamp === arrival.rtpTimestamp) return;
     this.recovery.noteDropped(frame);
     const recent = first !== undefined && arrival.time - first.time <= REBIND_GRACE_MS;
-    this.inCachedRun = recent && (this.inCachedRun || frame.type === 'key');
-    if (!this.inCachedRun && !(recent && first.slot !== arrival.slot)) this.counts.replayed++;
+    if (recent && frame.type === 'key') this.keyFrameRepeatedAt = arrival.time;
+    const cached = arrival.time - this.keyFrameRepeatedAt <= REBIND_GRACE_MS;
+    if (!recent || (first.slot === arrival.slot && !cached)) this.counts.replayed++;
   }
 
   private async decryptFrame({ codec, data }: MediaFrame, arrival: Arrival): Promise<Outcome> {
