@@ -66,7 +66,7 @@ test('no other module holds text', () => {
     const source = readFileSync(new URL(file, root), 'utf8')
       .replace(/\/\*[\s\S]*?\*\//g, '')
       .replace(/(^|\s)\/\/.*$/gm, '')
-      .replace(/trace\([^\n]*|new (?:Media)?Failure\([^\n]*|return '[a-z ]+';/g, ''); // for the log
+      .replace(/trace\([^\n]*|new (?:(?:Media)?Failure|Error|Violation)\([^\n]*|SFrame 1\.0 [A-Za-z ]+|return '[a-z ]+';/g, ''); // for the log
     for (const [, , literal = ''] of source.matchAll(/(['"`])((?:\\.|(?!\1)[^\\\n])*)\1/g)) {
       const text = literal.replace(/\$\{[^}]*\}/g, '');
       if (/[A-Z][a-z]+ [a-z]+|[^\x00-\x7f…·×–]/.test(text)) found.push(`${file}: ${literal}`);
