@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/store"
@@ -16,6 +17,65 @@ import (
 type EncryptionPolicy struct {
 	Level     wire.EncryptionPolicy // empty: the room has no policy of its own
 	ZeroTrust bool                  // refuse connectors; only with wire.EncryptionRequired
+}
+
+// encryptionPolicies lists the policies from the weakest to the strongest.
+var encryptionPolicies = []EncryptionPolicy{
+	{Level: wire.EncryptionOff},
+	{Level: wire.EncryptionPreferred},
+	{Level: wire.EncryptionRequired},
+	{Level: wire.EncryptionRequired, ZeroTrust: true},
+}
+
+// ParseEncryptionPolicy returns the policy named off, preferred, required or zero-trust.
+func ParseEncryptionPolicy(name string) (EncryptionPolicy, error) {
+	for _, p := range encryptionPolicies {
+		if p.String() == name {
+			return p, nil
+		}
+	}
+	return EncryptionPolicy{}, fmt.Errorf("signaling: unknown encryption policy %q", name)
+}
+
+// String returns the name that ParseEncryptionPolicy accepts.
+func (p EncryptionPolicy) String() string {
+	if p.ZeroTrust {
+		return "zero-trust"
+	}
+	return string(p.Level)
+}
+
+// LinkFragment returns the URL fragment, with its "#", that makes a client insist on the policy. It
+// is empty for a policy that allows plaintext.
+func (p EncryptionPolicy) LinkFragment() string {
+	if p.Level != wire.EncryptionRequired {
+		return ""
+	}
+	return "#e2ee=" + p.String()
+}
+
+// rank orders policies by strength. The zero value is below all.
+func (p EncryptionPolicy) rank() int { return slices.Index(encryptionPolicies, p) }
+
+func (p EncryptionPolicy) atLeast(minimum EncryptionPolicy) EncryptionPolicy {
+	if p.rank() < minimum.rank() {
+		return minimum
+	}
+	return p
+}
+
+// EncryptionMinimums knows the weakest policy that an organization allows in the rooms that its
+// members create or host.
+type EncryptionMinimums interface {
+	// MinimumEncryption returns the minimum of the organization with that domain; the zero value
+	// if it has none. An empty domain stands for the account that makes the request, if any.
+	MinimumEncryption(ctx context.Context, domain string) EncryptionPolicy
+}
+
+type noMinimums struct{}
+
+func (noMinimums) MinimumEncryption(context.Context, string) EncryptionPolicy {
+	return EncryptionPolicy{}
 }
 
 // EncryptionPolicies stores the encryption policies of rooms. Rooms implements it.
@@ -72,45 +132,149 @@ func (r *Rooms) SetEncryptionPolicy(ctx context.Context, room string, p Encrypti
 // Encryption administers the end-to-end encryption of the rooms of a Service.
 type Encryption struct{ Service *Service }
 
-// SetPolicy sets the policy of a room, and of its meeting if one is running. Neither required nor
-// Zero-Trust can be taken back.
-func (e Encryption) SetPolicy(ctx context.Context, room string, p EncryptionPolicy) error {
+// Policy returns the policy of a room: its own, or else the default. A default that is required
+// becomes the room's own, because the caller may put it in a link.
+func (e Encryption) Policy(ctx context.Context, room string) (EncryptionPolicy, error) {
 	s := e.Service
 	id, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
+		return EncryptionPolicy{}, s.public(err, "look up the room")
+	}
+	p, err := s.cfg.EncryptionPolicies.EncryptionPolicy(ctx, id)
+	switch {
+	case err != nil:
+		return p, s.public(err, "load the encryption policy")
+	case p.Level != "":
+		return p, nil
+	case s.cfg.DefaultEncryption.Level != wire.EncryptionRequired:
+		return s.cfg.DefaultEncryption, nil
+	}
+	err = e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error {
+		p = r.policy()
+		return nil
+	})
+	return p, err
+}
+
+// SetPolicy sets the policy of a room, and of its meeting if one is running. Neither required nor
+// Zero-Trust can be taken back.
+func (e Encryption) SetPolicy(ctx context.Context, room string, p EncryptionPolicy) error {
+	id, err := e.Service.cfg.Directory.Lookup(ctx, room)
+	if err != nil {
 		return err
 	}
-	r, refusal := s.open(ctx, id)
-	if refusal != nil {
-		return refusal
+	return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.setPolicy(ctx, p) })
+}
+
+func (e Encryption) withRoom(ctx context.Context, id string, f func(*roomEncryption) *wire.Error) error {
+	r, refusal := e.Service.open(ctx, id)
+	if refusal == nil {
+		defer e.Service.exit(r)
+		refusal = f(&r.encryption)
 	}
-	defer s.exit(r)
-	if refusal := r.encryption.setPolicy(ctx, p); refusal != nil {
+	if refusal != nil {
 		return refusal
 	}
 	return nil
 }
 
-// load creates the room's group with the stored policy, unless it exists.
+// initPolicy gives a room the policy that its creator asks for, which may be none, but at least
+// the minimum of the creator's organization. A personal room may have a policy and a meeting already.
+func (e Encryption) initPolicy(ctx context.Context, id string, asked EncryptionPolicy, personal bool) error {
+	cfg := &e.Service.cfg
+	minimum := cfg.EncryptionMinimums.MinimumEncryption(ctx, "")
+	switch {
+	case asked.Level != "" && personal:
+		return e.SetPolicy(ctx, id, asked.atLeast(minimum))
+	case asked.Level != "":
+		return cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, id, asked.atLeast(minimum))
+	case minimum.rank() > 0:
+		return e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error { return r.raisePolicy(ctx, minimum) })
+	}
+	return nil
+}
+
+// policy returns the policy in force. It takes the room's lock.
+func (e *roomEncryption) policy() EncryptionPolicy {
+	e.room.mu.Lock()
+	defer e.room.mu.Unlock()
+	return EncryptionPolicy(e.group.Policy())
+}
+
+// load creates the room's group with the stored policy or the default, unless it exists. A default
+// that is required is stored: clients remember it, so it must outlast a change of the default.
 func (e *roomEncryption) load(ctx context.Context) error {
-	r := e.room
-	r.mu.Lock()
-	loaded := e.group != nil
-	r.mu.Unlock()
-	if loaded {
+	r, cfg := e.room, &e.room.svc.cfg
+	loaded := func() bool {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return e.group != nil
+	}
+	if loaded() {
 		return nil
 	}
-	p, err := r.svc.cfg.EncryptionPolicies.EncryptionPolicy(ctx, r.id)
+	select {
+	case e.updating <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-e.updating }()
+	if loaded() {
+		return nil
+	}
+	p, err := cfg.EncryptionPolicies.EncryptionPolicy(ctx, r.id)
+	if err == nil && p.Level == "" {
+		if p = cfg.DefaultEncryption; p.Level == wire.EncryptionRequired {
+			err = cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, r.id, p)
+		}
+	}
 	if err != nil {
 		return err
 	}
-	if p.Level == "" {
-		p.Level = wire.EncryptionPreferred
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if e.group == nil {
-		e.group = group.New(group.Policy(p), e)
+	e.group = group.New(group.Policy(p), e)
+	return nil
+}
+
+// admitHost raises the policy to the minimum of the organization of a principal that is to host.
+func (e *roomEncryption) admitHost(ctx context.Context, p Principal) *wire.Error {
+	if p.Domain == "" {
+		return nil
+	}
+	refusal := e.raisePolicy(ctx, e.room.svc.cfg.EncryptionMinimums.MinimumEncryption(ctx, p.Domain))
+	if refusal != nil && refusal.Code == wire.Conflict {
+		return refuse(wire.Conflict, "the host's organization requires stronger encryption, but "+refusal.Message, "create another meeting")
+	}
+	return refusal
+}
+
+func (e *roomEncryption) raisePolicy(ctx context.Context, minimum EncryptionPolicy) *wire.Error {
+	if e.policy().rank() >= minimum.rank() {
+		return nil
+	}
+	refusal := e.setPolicy(ctx, minimum)
+	if e.policy().rank() >= minimum.rank() { // also if another request has raised it further
+		return nil
+	}
+	return refusal
+}
+
+// checkHostMinimums refuses a policy below the minimum of the organization of any host present.
+func (e *roomEncryption) checkHostMinimums(ctx context.Context, p EncryptionPolicy) *wire.Error {
+	r := e.room
+	var domains []string
+	r.mu.Lock()
+	for _, host := range r.hosts() {
+		if host.principal.Domain != "" {
+			domains = append(domains, host.principal.Domain)
+		}
+	}
+	r.mu.Unlock()
+	for _, domain := range domains {
+		if minimum := r.svc.cfg.EncryptionMinimums.MinimumEncryption(ctx, domain); p.rank() < minimum.rank() {
+			return refuse(wire.Forbidden, "the organization "+domain+" requires at least the encryption policy "+minimum.String(), "")
+		}
 	}
 	return nil
 }
@@ -122,7 +286,11 @@ func (e *roomEncryption) handleSetPolicy(ctx context.Context, sess *Session, q *
 	if refusal := sess.limitRoomEvents(); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := e.setPolicy(ctx, EncryptionPolicy{Level: q.Policy, ZeroTrust: q.ZeroTrust}); refusal != nil {
+	p := EncryptionPolicy{Level: q.Policy, ZeroTrust: q.ZeroTrust}
+	if refusal := e.checkHostMinimums(ctx, p); refusal != nil {
+		return nil, refusal
+	}
+	if refusal := e.setPolicy(ctx, p); refusal != nil {
 		return nil, refusal
 	}
 	sess.moderated("encryption", nil)

@@ -127,6 +127,11 @@ func (m moderation) changeRole(ctx context.Context, target *Session, role wire.R
 	if old.Role == role {
 		return nil
 	}
+	if role == wire.RoleHost {
+		if refusal := r.encryption.admitHost(ctx, old); refusal != nil {
+			return refusal
+		}
+	}
 	pass := Pass{Room: r.id, Role: role, Holder: id.New("h_"), ID: id.New("v_")}
 	token, err := r.svc.cfg.Passes.IssuePass(ctx, pass)
 	if err != nil {

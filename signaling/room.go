@@ -213,6 +213,9 @@ func (r *room) info() RoomInfo {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	info := RoomInfo{ID: r.id}
+	if g := r.encryption.group; g != nil {
+		info.Encryption = g.State()
+	}
 	for _, m := range r.seated {
 		info.Participants = append(info.Participants, ParticipantInfo{m.describe(), m.client, m.remote, m.since})
 	}

@@ -244,6 +244,7 @@ func (s *Service) Stats() Stats {
 type RoomInfo struct {
 	ID           string
 	Participants []ParticipantInfo
+	Encryption   wire.EncryptionState
 }
 
 // ParticipantInfo describes a participant to operators.
@@ -354,10 +355,8 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 			return wire.Meeting{}, s.public(err, "create a room")
 		}
 	}
-	if q.Encryption != "" {
-		if err := (Encryption{s}).SetPolicy(ctx, room, encryption); err != nil {
-			return wire.Meeting{}, s.public(err, "set the encryption policy")
-		}
+	if err := (Encryption{s}).initPolicy(ctx, room, encryption, q.Personal); err != nil {
+		return wire.Meeting{}, s.public(err, "set the encryption policy")
 	}
 	host, err := s.cfg.Auth.IssueHost(ctx, room, until)
 	if err != nil {

@@ -171,6 +171,12 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 		s.exit(r)
 		return p, nil, s.public(err, "check the permission to join")
 	}
+	if p.Role == wire.RoleHost {
+		if refusal := r.encryption.admitHost(ctx, p); refusal != nil {
+			s.exit(r)
+			return p, nil, refusal
+		}
+	}
 	return p, r, nil
 }
 

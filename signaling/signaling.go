@@ -146,7 +146,10 @@ type Config struct {
 	Addresses          Addresses          // Directory, if it knows them too; NoAddresses
 	Accounts           Accounts           // NoAccounts
 	EncryptionPolicies EncryptionPolicies // Directory, if it stores them too; otherwise in memory
+	EncryptionMinimums EncryptionMinimums // Accounts, if it knows them too; otherwise none
 	Witness            Witness            // nobody
+
+	DefaultEncryption EncryptionPolicy // of rooms without a policy of their own [preferred]
 
 	ResumeWindow time.Duration // how long a seat is kept without a connection [30 s]
 	JoinTimeout  time.Duration // how long a connection may take to join or resume [15 s]
@@ -198,6 +201,18 @@ func (c *Config) defaults() error {
 	}
 	if c.Accounts == nil {
 		c.Accounts = NoAccounts{}
+	}
+	if c.EncryptionMinimums == nil {
+		var is bool
+		if c.EncryptionMinimums, is = c.Accounts.(EncryptionMinimums); !is {
+			c.EncryptionMinimums = noMinimums{}
+		}
+	}
+	if c.DefaultEncryption.Level == "" {
+		c.DefaultEncryption.Level = wire.EncryptionPreferred
+	}
+	if c.DefaultEncryption.rank() < 0 {
+		return errors.New("signaling: DefaultEncryption is invalid")
 	}
 	for _, d := range []struct {
 		field *time.Duration

@@ -195,7 +195,7 @@ func roomOf(t *testing.T, out string) string {
 	if !ok {
 		t.Fatalf("no link in %q", out)
 	}
-	return strings.FieldsFunc(rest, func(r rune) bool { return r == '"' || r <= ' ' })[0]
+	return strings.FieldsFunc(rest, func(r rune) bool { return r == '"' || r == '#' || r <= ' ' })[0]
 }
 
 func identityKey(t *testing.T) *age.X25519Identity {

@@ -33,6 +33,10 @@ type ctlCommand struct {
 		List   participantsList   `cmd:"" help:"List the participants of a meeting."`
 		Remove participantsRemove `cmd:"" help:"Remove a participant from a meeting."`
 	} `cmd:"" help:"Manage participants."`
+	Encryption struct {
+		Get encryptionGet `cmd:"" default:"withargs" help:"Show a room's encryption policy and its link."`
+		Set encryptionSet `cmd:"" help:"Set a room's encryption policy. Required and zero-trust cannot be lowered."`
+	} `cmd:"" help:"Manage the end-to-end encryption of rooms."`
 	Recording struct {
 		Get   recordingGet   `cmd:"" default:"withargs" help:"Show the status of a meeting's recording."`
 		Start recordingStart `cmd:"" help:"Start recording a meeting. All participants are notified."`

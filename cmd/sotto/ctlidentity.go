@@ -69,6 +69,8 @@ type (
 		Session  time.Duration  `help:"Time after which a user must sign in again."`
 		Idle     *time.Duration `help:"Idle time after which a device is signed out; 0 means never."`
 		Inactive *int           `name:"inactive-days" help:"Days of inactivity after which an account is disabled; 0 means never."`
+
+		MinimumEncryption string `help:"Weakest encryption policy of the rooms that members create or host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
 	}
 	signingKeysList   struct{}
 	signingKeysChange struct {
@@ -163,6 +165,7 @@ func (v policyGet) Run(c *ctlCommand, env environment) error {
 func showPolicy(p *policy.Policy) func(io.Writer) {
 	return func(w io.Writer) {
 		fmt.Fprintf(w, "sign-up\t%s\nguests\t%t\nmeetings\t%s\nsession\t%s\nidle\t%s\ninactive\t%d days\n", p.SignUp, p.Guests, p.Meetings, p.Session(), p.Idle(), p.InactiveDays)
+		fmt.Fprintf(w, "minimum encryption\t%s\n", cmp.Or(p.MinimumEncryption, "off"))
 	}
 }
 
@@ -181,6 +184,7 @@ func (v policySet) Run(c *ctlCommand, env environment) error {
 		return err
 	}
 	p.SignUp, p.Meetings = cmp.Or(v.SignUp, p.SignUp), cmp.Or(v.Meetings, p.Meetings)
+	p.MinimumEncryption = cmp.Or(v.MinimumEncryption, p.MinimumEncryption)
 	if v.Guests != nil {
 		p.Guests = *v.Guests
 	}

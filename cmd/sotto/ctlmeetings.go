@@ -16,14 +16,21 @@ type (
 		Room string `arg:"" help:"Room ID, as in the meeting link."`
 	}
 
-	conferencesList    struct{}
-	conferencesOpen    struct{}
+	conferencesList struct{}
+	conferencesOpen struct {
+		Encryption string `help:"Encryption policy: off, preferred, required or zero-trust (default: encryption.default of the configuration)." enum:",off,preferred,required,zero-trust" default:""`
+	}
 	conferencesGet     struct{ roomArg }
 	conferencesClose   struct{ roomArg }
 	participantsList   struct{ roomArg }
 	participantsRemove struct {
 		roomArg
 		Participant string `arg:"" help:"Participant ID."`
+	}
+	encryptionGet struct{ roomArg }
+	encryptionSet struct {
+		roomArg
+		Policy string `arg:"" help:"Encryption policy: off, preferred, required or zero-trust." enum:"off,preferred,required,zero-trust"`
 	}
 	recordingGet   struct{ roomArg }
 	recordingStart struct{ roomArg }
@@ -46,17 +53,21 @@ func (conferencesList) Run(c *ctlCommand, env environment) error {
 			fmt.Fprintln(w, "no active meetings")
 			return
 		}
-		fmt.Fprintln(w, "ROOM\tPARTICIPANTS")
+		fmt.Fprintln(w, "ROOM\tPARTICIPANTS\tENCRYPTION")
 		for _, m := range out.Conferences {
-			fmt.Fprintf(w, "%s\t%d\n", m.Room, len(m.Participants))
+			fmt.Fprintf(w, "%s\t%d\t%s\n", m.Room, len(m.Participants), describeEncryption(m.Encryption))
 		}
 	})
 }
 
 // Run creates a room.
-func (conferencesOpen) Run(c *ctlCommand, env environment) error {
+func (v conferencesOpen) Run(c *ctlCommand, env environment) error {
+	path := "/conferences"
+	if v.Encryption != "" {
+		path += "?encryption=" + v.Encryption
+	}
 	var out admin.Meeting
-	return c.call(env, http.MethodPost, "/conferences", nil, &out, func(w io.Writer) {
+	return c.call(env, http.MethodPost, path, nil, &out, func(w io.Writer) {
 		fmt.Fprintf(w, "link\t%s\nroom\t%s\nhost token\t%s\n", out.URL, out.Room, out.HostToken)
 	})
 }
@@ -66,6 +77,38 @@ func (v conferencesGet) Run(c *ctlCommand, env environment) error {
 	var out admin.Conference
 	return c.call(env, http.MethodGet, v.path(), nil, &out, func(w io.Writer) {
 		printParticipants(w, out.Participants)
+		fmt.Fprintf(w, "\nencryption: %s\n", describeEncryption(out.Encryption))
+	})
+}
+
+func describeEncryption(e admin.MeetingEncryption) string {
+	if e.EndToEnd {
+		return "end-to-end (" + e.Policy + ")"
+	}
+	var causes []string
+	for _, c := range e.Causes {
+		if c.Name != "" {
+			c.Kind += fmt.Sprintf(" %q", c.Name)
+		}
+		causes = append(causes, c.Kind)
+	}
+	return "hop-by-hop (" + e.Policy + "), caused by " + strings.Join(causes, ", ")
+}
+
+// Run shows the encryption policy of a room.
+func (v encryptionGet) Run(c *ctlCommand, env environment) error {
+	return c.encryption(env, http.MethodGet, v.roomArg, nil)
+}
+
+// Run sets the encryption policy of a room.
+func (v encryptionSet) Run(c *ctlCommand, env environment) error {
+	return c.encryption(env, http.MethodPut, v.roomArg, map[string]string{"policy": v.Policy})
+}
+
+func (c *ctlCommand) encryption(env environment, method string, r roomArg, body any) error {
+	var out admin.RoomEncryption
+	return c.call(env, method, r.path("encryption"), body, &out, func(w io.Writer) {
+		fmt.Fprintf(w, "policy\t%s\nlink\t%s\n", out.Policy, out.URL)
 	})
 }
 

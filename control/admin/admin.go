@@ -44,6 +44,8 @@ type Config struct {
 	Recordings  Recordings
 	Tokens      Tokens
 	Relay       Relay
+	// Encryption administers the encryption policies of rooms; nil is None.
+	Encryption Encryption
 	// Activity is what was done; nil is None.
 	Activity Activity
 	// Witness is told of each request to the API when it is through. Nil: nobody is.
@@ -78,6 +80,9 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	}
 	if cfg.Tokens == nil {
 		cfg.Tokens = None{}
+	}
+	if cfg.Encryption == nil {
+		cfg.Encryption = None{}
 	}
 	if cfg.Relay == nil {
 		cfg.Relay = None{}

@@ -44,6 +44,9 @@ type (
 		}
 	}
 
+	askMeeting struct {
+		Encryption string `query:"encryption" enum:"off,preferred,required,zero-trust" doc:"End-to-end encryption policy of the room. The default is encryption.default of the configuration."`
+	}
 	newMeeting struct {
 		Body Meeting
 	}
@@ -102,6 +105,7 @@ func (o operations) register(api huma.API) {
 		OperationID: "remove-participant", Method: http.MethodDelete, Path: "/admin/v1/conferences/{room}/participants/{participant}",
 		Summary: "Remove a participant from a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}, o.removeParticipant)
+	o.registerEncryption(api)
 	o.registerRecordings(api)
 	o.registerRelay(api)
 	o.registerActivity(api)
@@ -132,8 +136,14 @@ func (o operations) listConferences(ctx context.Context, _ *nothing) (*conferenc
 	return out, nil
 }
 
-func (o operations) openMeeting(ctx context.Context, _ *nothing) (*newMeeting, error) {
-	m, err := o.cfg.Tokens.OpenMeeting(ctx)
+func (o operations) openMeeting(ctx context.Context, in *askMeeting) (*newMeeting, error) {
+	var m Meeting
+	var err error
+	if in.Encryption == "" {
+		m, err = o.cfg.Tokens.OpenMeeting(ctx)
+	} else {
+		m, err = o.cfg.Encryption.OpenMeetingWithPolicy(ctx, in.Encryption)
+	}
 	if err != nil {
 		return nil, o.refusal("create meeting", err)
 	}
@@ -228,5 +238,8 @@ func whole(c Conference) Conference {
 		participants[i] = p
 	}
 	c.Participants = participants
+	if c.Encryption.Policy != "" && c.Encryption.Causes == nil {
+		c.Encryption.Causes = []FallbackCause{}
+	}
 	return c
 }

@@ -12,8 +12,9 @@ var ErrNotFound = errors.New("not found")
 
 // Conference is a meeting that goes on.
 type Conference struct {
-	Room         string        `json:"room" doc:"Room ID, as in the meeting link." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
-	Participants []Participant `json:"participants" nullable:"false"`
+	Room         string            `json:"room" doc:"Room ID, as in the meeting link." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
+	Participants []Participant     `json:"participants" nullable:"false"`
+	Encryption   MeetingEncryption `json:"encryption,omitzero" required:"false"`
 }
 
 // Participant is somebody in a meeting.

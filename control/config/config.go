@@ -24,16 +24,17 @@ type Config struct {
 
 // Static holds the settings that are read only at startup.
 type Static struct {
-	Server    Server    `toml:"server" doc:"The web client, signaling and the admin interface."`
-	Media     Media     `toml:"media" doc:"Audio and video. All meetings share one UDP port."`
-	Store     Store     `toml:"store" doc:"The database for persistent state."`
-	TURN      TURN      `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
-	Activity  Activity  `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
-	Recording Recording `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
-	Backup    Backup    `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
-	Webhooks  Webhooks  `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
-	KMS       KMS       `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
-	Identity  Identity  `toml:"identity" doc:"The organisation's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
+	Server     Server     `toml:"server" doc:"The web client, signaling and the admin interface."`
+	Media      Media      `toml:"media" doc:"Audio and video. All meetings share one UDP port."`
+	Encryption Encryption `toml:"encryption" doc:"End-to-end encryption of meetings."`
+	Store      Store      `toml:"store" doc:"The database for persistent state."`
+	TURN       TURN       `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
+	Activity   Activity   `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
+	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
+	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
+	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
+	KMS        KMS        `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
+	Identity   Identity   `toml:"identity" doc:"The organisation's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
 }
 
 // TURN configures the relay. It is off by default, because it opens more ports and sends traffic
@@ -118,6 +119,11 @@ type Media struct {
 	Shards          int      `toml:"shards" doc:"Number of media forwarding threads, each with its own socket on the media port; at most 256. 0 means one per CPU core."`
 	ReceiveBuffer   int      `toml:"receive_buffer" doc:"UDP receive buffer size to request from the kernel, in bytes. The doctor command warns if the kernel grants less."`
 	SendBuffer      int      `toml:"send_buffer" doc:"UDP send buffer size to request from the kernel, in bytes."`
+}
+
+// Encryption configures the end-to-end encryption of meetings.
+type Encryption struct {
+	Default string `toml:"default" doc:"Policy of rooms that have none of their own. \"preferred\": end to end while every participant supports it. \"required\": clients that cannot encrypt, WHIP and WHEP are refused. \"zero-trust\": like \"required\", and connectors such as the recorder are refused too. \"off\": hop by hop only. A room that was used under \"required\" or \"zero-trust\" keeps that policy."`
 }
 
 // Store selects the database.
@@ -207,12 +213,13 @@ func Default() Config {
 				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, Engine: EngineAuto,
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
 			},
-			Activity:  Activity{KeepDays: 365},
-			Recording: Recording{MaxBytes: 50 << 30},
-			Backup:    Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
-			Webhooks:  Webhooks{URLs: []string{}},
-			KMS:       KMS{Domain: "localhost", Peers: []string{}},
-			Identity:  Identity{Domain: "localhost"},
+			Encryption: Encryption{Default: "preferred"},
+			Activity:   Activity{KeepDays: 365},
+			Recording:  Recording{MaxBytes: 50 << 30},
+			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
+			Webhooks:   Webhooks{URLs: []string{}},
+			KMS:        KMS{Domain: "localhost", Peers: []string{}},
+			Identity:   Identity{Domain: "localhost"},
 		},
 		Live: Live{
 			Log: Log{Level: "info", Format: "text"},

@@ -109,6 +109,9 @@ func (c Config) validate() []Problem {
 		}
 		wrong(given, "set without %s: set both or neither", missing)
 	}
+	if !slices.Contains([]string{"off", "preferred", "required", "zero-trust"}, c.Encryption.Default) {
+		wrong("encryption.default", "%q: want off, preferred, required or zero-trust", c.Encryption.Default)
+	}
 	if levels := []string{"debug", "info", "warn", "error"}; !slices.Contains(levels, c.Log.Level) {
 		wrong("log.level", "%q: want debug, info, warn or error", c.Log.Level)
 	}

@@ -39,7 +39,7 @@ func (s *Service) about(ctx context.Context) (string, error) {
 			if err != nil {
 				return err
 			}
-			out.Policies[o.domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings}
+			out.Policies[o.domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption}
 		}
 		return nil
 	})

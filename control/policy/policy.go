@@ -127,6 +127,8 @@ type Policy struct {
 	SessionSeconds int64  `json:"sessionSeconds" minimum:"300" maximum:"31536000" doc:"Session lifetime in seconds, after which the user must sign in again."`
 	IdleSeconds    int64  `json:"idleSeconds" minimum:"0" maximum:"31536000" doc:"Seconds of inactivity after which a device is signed out; 0 means never."`
 	InactiveDays   int    `json:"inactiveDays,omitempty" minimum:"0" maximum:"3650" doc:"Days of inactivity after which an account is disabled; 0 means never."`
+
+	MinimumEncryption string `json:"minimumEncryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"Weakest end-to-end encryption policy of the rooms that members create or host; omitted means off. A room that has become required or zero-trust stays so."`
 }
 
 // Default returns the policy of a new organisation.
@@ -148,6 +150,8 @@ func (p Policy) Check() error {
 		return errors.New("idleSeconds: want 0 or 60 to 31536000")
 	case p.InactiveDays < 0 || p.InactiveDays > 3650:
 		return errors.New("inactiveDays: want 0 to 3650")
+	case !slices.Contains([]string{"", "off", "preferred", "required", "zero-trust"}, p.MinimumEncryption):
+		return errors.New("minimumEncryption: want off, preferred, required or zero-trust")
 	}
 	return nil
 }

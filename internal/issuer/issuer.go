@@ -53,6 +53,9 @@ type About struct {
 type Policy struct {
 	Guests   bool   `json:"guests"`   // people without an account may join by link
 	Meetings string `json:"meetings"` // who may open meetings: Everybody or Moderators
+
+	// MinimumEncryption is the weakest encryption policy of its members' rooms; empty: any.
+	MinimumEncryption string `json:"minimumEncryption,omitempty"`
 }
 
 // Values of Policy.Meetings.

@@ -75,6 +75,22 @@ func (a *Accounts) Account(ctx context.Context) string {
 	return ""
 }
 
+// MinimumEncryption implements signaling.EncryptionMinimums.
+func (a *Accounts) MinimumEncryption(ctx context.Context, domain string) signaling.EncryptionPolicy {
+	if v, _ := callerFrom(ctx); domain == "" && v.account != nil {
+		domain = v.account.Domain
+	}
+	p, _ := a.issuer.Policy(domain)
+	if p.MinimumEncryption == "" {
+		return signaling.EncryptionPolicy{}
+	}
+	minimum, err := signaling.ParseEncryptionPolicy(p.MinimumEncryption)
+	if err != nil { // from a newer identity service
+		return signaling.EncryptionPolicy{Level: wire.EncryptionRequired}
+	}
+	return minimum
+}
+
 // IssueSeat implements signaling.Authenticator: a signed-in user joins under the account's name.
 func (a *Accounts) IssueSeat(ctx context.Context, p signaling.Principal) (string, time.Time, error) {
 	switch v, external := callerFrom(ctx); {

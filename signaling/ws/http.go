@@ -34,7 +34,12 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 		refuse(w, frontend.Status(err), err)
 		return
 	}
-	m.URL = "https://" + r.Host + "/m/" + m.Room
+	policy, err := signaling.Encryption{Service: h.svc}.Policy(r.Context(), m.Room)
+	if err != nil {
+		refuse(w, frontend.Status(err), err)
+		return
+	}
+	m.URL = "https://" + r.Host + "/m/" + m.Room + policy.LinkFragment()
 	respond(w, http.StatusCreated, m)
 }
 

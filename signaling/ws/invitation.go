@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/internal/ical"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -34,8 +35,13 @@ func (h *Handler) invitation(w http.ResponseWriter, r *http.Request) {
 		refuse(w, frontend.Status(err), err)
 		return
 	}
+	policy, err := signaling.Encryption{Service: h.svc}.Policy(r.Context(), room)
+	if err != nil {
+		refuse(w, frontend.Status(err), err)
+		return
+	}
 	at, length := e.Start.UTC().Format(time.RFC3339), strconv.Itoa(int(e.End.Sub(e.Start)/time.Minute))
-	e.Stamp, e.URL, e.UID = time.Now(), "https://"+r.Host+"/m/"+room+"?at="+at+"&for="+length, room+"@"+r.Host
+	e.Stamp, e.URL, e.UID = time.Now(), "https://"+r.Host+"/m/"+room+"?at="+at+"&for="+length+policy.LinkFragment(), room+"@"+r.Host
 	e.Description = e.URL
 	if code != "" {
 		e.Description += "\n" + code

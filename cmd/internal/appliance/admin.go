@@ -75,11 +75,16 @@ func (m *meetings) RemoveParticipant(ctx context.Context, room, participant stri
 
 // OpenMeeting implements admin.Tokens. An administrator may always create a meeting.
 func (m *meetings) OpenMeeting(ctx context.Context) (admin.Meeting, error) {
-	opened, err := m.service.OpenMeeting(ctx, signaling.Caller{Loopback: true}, wire.MeetingRequest{})
+	return m.createRoom(ctx, wire.MeetingRequest{})
+}
+
+func (m *meetings) createRoom(ctx context.Context, request wire.MeetingRequest) (admin.Meeting, error) {
+	opened, err := m.service.OpenMeeting(ctx, signaling.Caller{Loopback: true}, request)
 	if err != nil {
 		return admin.Meeting{}, adminError(err)
 	}
-	return admin.Meeting{Room: opened.Room, URL: m.url + "/m/" + opened.Room, HostToken: opened.HostToken}, nil
+	encryption, err := m.RoomEncryption(ctx, opened.Room)
+	return admin.Meeting{Room: opened.Room, URL: encryption.URL, HostToken: opened.HostToken}, err
 }
 
 // JoinToken implements admin.Tokens.
@@ -124,7 +129,7 @@ func (m *meetings) OpenerToken(_ context.Context, g admin.OpenerGrant) (admin.Is
 
 // toAdminConference merges the signaling state and the media state of a room.
 func toAdminConference(r signaling.RoomInfo, media map[string]sfu.EndpointInfo) admin.Conference {
-	c := admin.Conference{Room: r.ID, Participants: make([]admin.Participant, len(r.Participants))}
+	c := admin.Conference{Room: r.ID, Participants: make([]admin.Participant, len(r.Participants)), Encryption: toAdminEncryption(r.Encryption)}
 	for i, p := range r.Participants {
 		e := media[p.ID]
 		tracks := make(map[string]sfu.TrackInfo, len(e.Tracks))

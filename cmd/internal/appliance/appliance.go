@@ -178,6 +178,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Conferences: a.meetings,
 		Recordings:  a.meetings,
 		Tokens:      a.meetings,
+		Encryption:  a.meetings,
 		Relay:       a.meetings.relay,
 		Activity:    a.meetings.activity,
 		Witness:     a.meetings.activity.recordAdminRequest,

@@ -94,6 +94,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	}
 	media := &signaling.NodeMedia{}
 	signals := signaling.Config{Media: media, Auth: m.tokens, Streams: m.tokens, ICE: m.relay, Directory: m.rooms, Participants: cfg.Media.MaxParticipants, Viewers: cfg.Media.MaxViewers}
+	if signals.DefaultEncryption, err = signaling.ParseEncryptionPolicy(cfg.Encryption.Default); err != nil {
+		return nil, fmt.Errorf("encryption.default: %w", err)
+	}
 	if m.identity, err = newIdentityLink(cfg, dir, m.tokens, log); err != nil {
 		return nil, err
 	}
