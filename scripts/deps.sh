@@ -23,6 +23,7 @@ apt_packages=(
   libnss3-tools           # adds a certificate authority to a Firefox profile
   softhsm2                # software HSM for the key service
   coturn                  # TURN client for interoperability tests, server for the benchmark's tests
+  libsrtp2-dev            # reference implementation for the double SRTP transform
   nginx                   # reverse proxy in front of the appliance
   simple-whip-client      # GStreamer WHIP publisher
 )

@@ -169,6 +169,19 @@ func (c *Context) SealRTP(s *Stream, index uint64, dst, payload []byte) ([]byte,
 // ErrTooManyStreams refuses a new SSRC beside 64 others. After ErrAuth the
 // contents of a packet opened in place are lost.
 func (c *Context) OpenRTP(dst, pkt []byte, headerLen int) (out []byte, index uint64, err error) {
+	return c.openRTP(dst, pkt, headerLen, unknownROC)
+}
+
+// OpenRTPWithROC is OpenRTP for a packet whose rollover counter is known, for example from an EKT
+// tag (RFC 8870 §4.1), and therefore not estimated.
+func (c *Context) OpenRTPWithROC(dst, pkt []byte, headerLen int, roc uint32) ([]byte, error) {
+	out, _, err := c.openRTP(dst, pkt, headerLen, int64(roc))
+	return out, err
+}
+
+const unknownROC = -1
+
+func (c *Context) openRTP(dst, pkt []byte, headerLen int, roc int64) (out []byte, index uint64, err error) {
 	if err := c.check(Receiver); err != nil {
 		return nil, 0, err
 	}
@@ -184,11 +197,13 @@ func (c *Context) OpenRTP(dst, pkt []byte, headerLen int) (out []byte, index uin
 		return nil, 0, err
 	}
 	index = uint64(binary.BigEndian.Uint16(pkt[2:]))
-	if src != nil {
+	if roc != unknownROC {
+		index |= uint64(roc) << 16
+	} else if src != nil {
 		index = src.rtp.guess(uint16(index))
-		if index > maxIndex || src.rtp.seen(index) {
-			return nil, 0, ErrReplay
-		}
+	}
+	if src != nil && (index > maxIndex || src.rtp.seen(index)) {
+		return nil, 0, ErrReplay
 	}
 	out, ok := c.t.openRTP(dst, pkt, headerLen, ssrc, index)
 	if !ok {
