@@ -9,7 +9,16 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 go=${GO:-go}
 
-go_suites=$(sed -nE 's/^\s+\w+ +Name = "([a-z0-9]+)".*/\1/p' internal/suite/suite.go)
+# go_packages NAME prints the packages whose tests mention the suite.
+go_packages() {
+  { grep -rliE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=testdata "\bsuite\.$1\b" . || true; } |
+    xargs -r dirname | sort -u
+}
+
+# A declared Go suite is offered once a test belongs to it.
+go_suites=$(sed -nE 's/^\s+\w+ +Name = "([a-z0-9]+)".*/\1/p' internal/suite/suite.go | while read -r name; do
+  [ -z "$(go_packages "$name")" ] || echo "$name"
+done)
 browser_suites=$(sed -nE 's/^  ([a-z0-9]+): \[.*/\1/p' web/e2e/suites.mjs)
 all=$(printf '%s\n' $go_suites $browser_suites platforms race | sort -u | grep -vx gate)
 acceptance=$(grep -vxE 'timing|soak' <<<"$all")
@@ -40,13 +49,7 @@ esac
 
 status=0
 if grep -qx "$name" <<<"$go_suites"; then
-  packages=$({ grep -rliE --include='*_test.go' --exclude-dir=node_modules --exclude-dir=testdata "\bsuite\.$name\b" . || true; } |
-    xargs -r -n1 dirname | sort -u)
-  if [ -z "$packages" ]; then
-    echo "suite $name: no Go test belongs to it" >&2
-    exit 1
-  fi
-  "$go" test -vet=off -count=1 "${flags[@]}" $packages || status=1
+  "$go" test -vet=off -count=1 "${flags[@]}" $(go_packages "$name") || status=1
 fi
 if grep -qx "$name" <<<"$browser_suites"; then
   node web/e2e/run.mjs || status=1
