@@ -12,9 +12,9 @@
 //   - A slow reader loses the oldest messages, which are counted, and never delays other readers.
 //   - Close returns only after every goroutine has exited.
 //
-// The package does not encode or decode media: it takes RTP packets or encoded frames and delivers
-// RTP packets. It does not rejoin when the session is lost; [Client.Done] and [Client.Err] report
-// that.
+// The package does not encode or decode media: it takes and delivers RTP packets or encoded frames.
+// With [Config.E2EE] it encrypts frames, chat and captions end to end; see [EncryptionOf]. It does
+// not rejoin when the session is lost; [Client.Done] and [Client.Err] report that.
 package client
 
 import (
@@ -85,6 +85,11 @@ type Config struct {
 	Data bool
 	// AutoSubscribe subscribes to every remote track while free slots remain.
 	AutoSubscribe bool
+	// E2EE turns on end-to-end encryption (docs/reference/e2ee-protocol.md). Media then goes through
+	// LocalTrack.WriteFrame and Stream.ReadFrame; chat and captions need no change, and those that
+	// arrived encrypted have a non-empty Sealed field. A meeting link as URL can raise the level.
+	// Without E2EE the client makes a meeting fall back to hop-by-hop encryption, or is refused.
+	E2EE E2EELevel
 	// Logger receives lifecycle events. If nil, nothing is logged.
 	Logger *slog.Logger
 
@@ -127,6 +132,8 @@ type Client struct {
 	media *media
 	room  *roster
 
+	encryption *Encryption // nil without Config.E2EE
+
 	events  *queue[Event]
 	streams *queue[*Stream]
 	data    chan DataMessage
@@ -147,15 +154,17 @@ func Join(ctx context.Context, cfg Config) (*Client, error) {
 	if err != nil || base.Scheme != "https" || base.Host == "" {
 		return nil, fmt.Errorf("client: %q is not an https URL", cfg.URL)
 	}
-	base = &url.URL{Scheme: base.Scheme, Host: base.Host}
 	c := &Client{
-		cfg: cfg, log: cfg.Logger, base: base, done: make(chan struct{}),
+		cfg: cfg, log: cfg.Logger, base: &url.URL{Scheme: base.Scheme, Host: base.Host}, done: make(chan struct{}),
 		http:   &http.Client{Transport: &http.Transport{TLSClientConfig: cfg.TLS, DialContext: cfg.Dial}},
 		events: newQueue[Event](queuedEvents), streams: newQueue[*Stream](queuedStreams),
 		data: make(chan DataMessage, queuedData),
 	}
 	if c.log == nil {
 		c.log = slog.New(slog.DiscardHandler)
+	}
+	if c.encryption, err = newEncryption(c, base.Fragment); err != nil {
+		return nil, err
 	}
 	if err := c.join(ctx); err != nil {
 		c.http.CloseIdleConnections()
@@ -185,8 +194,14 @@ func (c *Client) join(ctx context.Context) error {
 		}
 		request.Publish = append(request.Publish, p.wire())
 	}
+	if c.encryption != nil {
+		request.E2EE = wire.E2EEVersion
+	}
 	c.link = newLink(c)
 	joined, err := c.link.open(ctx, request)
+	if err == nil && c.encryption != nil {
+		err = c.encryption.checkPolicy(ctx, joined)
+	}
 	if err != nil {
 		return errors.Join(err, c.media.close())
 	}
@@ -197,6 +212,9 @@ func (c *Client) join(ctx context.Context) error {
 	c.log = c.log.With("participant", joined.Participant)
 
 	ctx, c.cancel = context.WithCancel(context.Background())
+	if c.encryption != nil {
+		c.encryption.start(ctx, joined)
+	}
 	c.media.negotiating.Go(func() { c.media.negotiate(ctx) })
 	c.work.Go(func() { c.link.heartbeat(ctx) })
 	if c.cfg.AutoSubscribe {
@@ -431,7 +449,11 @@ func (c *Client) Restart(ctx context.Context) error {
 // request makes one request and returns its reply.
 func request[R wire.Reply](ctx context.Context, c *Client, r wire.Request) (R, error) {
 	var none R
-	reply, err := c.link.request(ctx, r)
+	send := c.link.request
+	if c.encryption != nil {
+		send = c.encryption.request
+	}
+	reply, err := send(ctx, r)
 	if err != nil {
 		return none, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/perc/frame"
 )
 
 // codec is what the client can send.
@@ -38,6 +39,9 @@ var known = map[string]codec{
 		func() rtp.Payloader { return &codecs.H264Payloader{} }),
 	"av1": video(45, webrtc.MimeTypeAV1, "level-idx=5;profile=0;tier=0", func() rtp.Payloader { return &codecs.AV1Payloader{} }),
 }
+
+// frameCodecs are the frame formats by payload type.
+var frameCodecs = map[uint8]frame.Codec{63: frame.RED, 111: frame.Opus, 96: frame.VP8, 98: frame.VP9, 102: frame.H264, 45: frame.AV1}
 
 // order is that of registration.
 var order = []string{"opus", "vp8", "vp9", "h264", "av1"}
@@ -80,9 +84,13 @@ func (c codec) preference() []webrtc.RTPCodecParameters {
 	return []webrtc.RTPCodecParameters{c.RTPCodecParameters, c.retransmission()}
 }
 
-// register tells pion which codecs and header extensions there are.
-func register(e *webrtc.MediaEngine) error {
+// register tells pion which codecs and header extensions there are. RED is only received, and only
+// Stream.ReadFrame unpacks it.
+func register(e *webrtc.MediaEngine, withRED bool) error {
 	var errs []error
+	if withRED {
+		errs = append(errs, e.RegisterCodec(audio(63, "audio/red", "111/111", nil).RTPCodecParameters, webrtc.RTPCodecTypeAudio))
+	}
 	for _, name := range order {
 		for _, p := range known[name].preference() {
 			errs = append(errs, e.RegisterCodec(p, known[name].kind()))

@@ -238,7 +238,17 @@ func (l *link) happened(e wire.Event) {
 		l.abort(fmt.Errorf("%w: %s", ErrStopping, e.Reason), false)
 	}
 	l.c.room.apply(e)
+	if l.c.encryption != nil {
+		l.c.encryption.session.Handle(e)
+		return
+	}
 	l.c.events.put(e)
+}
+
+func (l *link) isConnected() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.conn != nil
 }
 
 // abort makes the end of the connection that of the seat; cut ends it now.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
@@ -17,9 +16,6 @@ import (
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
-
-// frameMTU bounds the RTP packets that WriteFrame makes: room for the extensions and SRTP below 1200 bytes.
-const frameMTU = 1150
 
 // queuedFeedback is how much RTCP about one track waits for a reader.
 const queuedFeedback = 256
@@ -35,8 +31,7 @@ type LocalTrack struct {
 	feedback *queue[rtcp.Packet]
 	bound    atomic.Pointer[binding] // nil before the first answer
 
-	mu        sync.Mutex // of WriteFrame
-	packetize rtp.Packetizer
+	frames frameWriter
 }
 
 func newLocalTrack(p Publication) (*LocalTrack, error) {
@@ -116,7 +111,8 @@ func (t *LocalTrack) ExtensionID(uri string) uint8 {
 
 // WriteRTP sends one RTP packet. The caller sets the sequence number, timestamp, marker, extensions
 // and payload; WriteRTP sets the SSRC and payload type. Until media is connected, packets are
-// dropped without an error.
+// dropped without an error. With Config.E2EE it returns an error unless the publication is Encrypted,
+// because only whole frames can be encrypted: use WriteFrame.
 func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 
 // WriteLayer sends one RTP packet on a simulcast layer, where 0 is the lowest. Each layer has its
@@ -124,6 +120,13 @@ func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 // RFC 9143 §9.2). Packets for a layer that is not needed (see Wanted) are dropped without an error,
 // and leave no gap in the sequence numbers when the layer resumes.
 func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
+	if t.frames.encryptor != nil {
+		return errors.New("client: an end-to-end encrypted track takes whole frames: use WriteFrame")
+	}
+	return t.writePacket(layer, p)
+}
+
+func (t *LocalTrack) writePacket(layer int, p *rtp.Packet) error {
 	b := t.bound.Load()
 	if b == nil {
 		return nil
@@ -149,22 +152,6 @@ func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
 	}
 	if err := b.layers[layer].WriteRTP(&own); err != nil {
 		return fmt.Errorf("client: %s: %w", t.source, err)
-	}
-	return nil
-}
-
-// WriteFrame packetizes and sends one encoded frame with the given duration.
-func (t *LocalTrack) WriteFrame(frame []byte, lasts time.Duration) error {
-	t.mu.Lock()
-	if t.packetize == nil {
-		t.packetize = rtp.NewPacketizer(frameMTU, uint8(t.codec.PayloadType), 0, t.codec.payload(), rtp.NewRandomSequencer(), t.codec.ClockRate)
-	}
-	packets := t.packetize.Packetize(frame, uint32(lasts.Seconds()*float64(t.codec.ClockRate)+0.5))
-	t.mu.Unlock()
-	for _, p := range packets {
-		if err := t.WriteRTP(p); err != nil {
-			return err
-		}
 	}
 	return nil
 }
@@ -335,12 +322,16 @@ func (t *LocalTrack) heard(packets []rtcp.Packet) {
 	for _, p := range packets {
 		switch p.(type) {
 		case *rtcp.PictureLossIndication, *rtcp.FullIntraRequest:
-			select {
-			case t.keys <- struct{}{}:
-			default:
-			}
+			t.signalKeyFrame()
 		}
 		t.feedback.put(p)
+	}
+}
+
+func (t *LocalTrack) signalKeyFrame() {
+	select {
+	case t.keys <- struct{}{}:
+	default:
 	}
 }
 

@@ -57,7 +57,7 @@ func newMedia(c *Client) (*media, error) {
 		bound: map[string]*binding{}, gaps: make(chan struct{}, 1), checking: make(chan struct{}), dataOver: make(chan struct{}), changed: make(chan struct{}),
 	}
 	engine := &webrtc.MediaEngine{}
-	if err := register(engine); err != nil {
+	if err := register(engine, c.encryption != nil); err != nil {
 		return nil, fmt.Errorf("client: codecs: %w", err)
 	}
 	registry := &interceptor.Registry{}
@@ -202,6 +202,11 @@ func (m *media) add(p Publication) (*LocalTrack, error) {
 	t, err := newLocalTrack(p)
 	if err != nil {
 		return nil, err
+	}
+	if e := m.c.encryption; e != nil && !p.Encrypted {
+		if t.frames.encryptor = e.session.NewEncryptor(p.Source); t.frames.encryptor == nil {
+			return nil, fmt.Errorf("client: source %q cannot be encrypted", p.Source)
+		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,0 +1,289 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/client/internal/e2ee"
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// E2EELevel is the weakest end-to-end encryption that a client accepts.
+type E2EELevel string
+
+// The levels. The zero value turns end-to-end encryption off.
+const (
+	// E2EEPreferred encrypts end to end and follows an announced fallback to plaintext.
+	E2EEPreferred E2EELevel = "preferred"
+	// E2EERequired never sends or accepts plaintext. The meeting's policy must be required.
+	E2EERequired E2EELevel = "required"
+	// E2EEZeroTrust is E2EERequired in a meeting that admits no connectors.
+	E2EEZeroTrust E2EELevel = "zero-trust"
+)
+
+var pins = map[E2EELevel]e2eeformat.Pin{
+	E2EEPreferred: e2eeformat.PinNone, E2EERequired: e2eeformat.PinRequired, E2EEZeroTrust: e2eeformat.PinZeroTrust,
+}
+
+// Errors of end-to-end encryption, to match with errors.Is.
+var (
+	// ErrWeakEncryption means that the meeting's policy is weaker than Config.E2EE or the link demands.
+	ErrWeakEncryption = errors.New("client: the meeting's encryption policy is weaker than required")
+	// ErrNoKey means that the client did not get the meeting's keys within 15 seconds, or is paused.
+	ErrNoKey = e2ee.ErrNoKey
+)
+
+// EncryptionMode says how media and chat are protected at the moment.
+type EncryptionMode string
+
+// The modes.
+const (
+	EncryptionStarting EncryptionMode = "starting"  // waiting for keys; no media is sent
+	EncryptionActive   EncryptionMode = "encrypted" // end to end
+	EncryptionFallback EncryptionMode = "fallback"  // hop by hop only
+)
+
+// EncryptionStatus is the state of end-to-end encryption. Each change is also an Event.
+type EncryptionStatus struct {
+	Mode   EncryptionMode
+	Policy wire.EncryptionPolicy
+	// Level is Config.E2EE, raised by the link and by the meeting's policy. Use it as Config.E2EE to
+	// rejoin, so that the server cannot lower it.
+	Level E2EELevel
+	// Causes are the reasons for a fallback.
+	Causes []wire.FallbackCause
+	// Epoch is the newest epoch that the client has entered, or 0.
+	Epoch int64
+	// SecurityCode is equal for all members in an epoch, and empty outside the group.
+	SecurityCode string
+	// Members hold the meeting's keys.
+	Members []GroupMember
+	// Paused means that nothing is sent, because a member is missing from the roster.
+	Paused bool
+	// Restarts counts how often the group was replaced by a new one.
+	Restarts int
+}
+
+// GroupMember is a holder of the meeting's keys, as the MLS group names it.
+type GroupMember struct {
+	Participant string
+	// Name is the participant's name at the time of joining.
+	Name string
+}
+
+// AlarmReason is the kind of evidence in an Alarm.
+type AlarmReason string
+
+// The reasons for an alarm. Those about media arise only from frames that Stream.ReadFrame reads.
+const (
+	AlarmTampered      AlarmReason = "tampered"      // media frames fail authentication
+	AlarmReplayed      AlarmReason = "replayed"      // media frames or messages arrive a second time
+	AlarmSwapped       AlarmReason = "swapped"       // a stream carries other media than the server says
+	AlarmUndecryptable AlarmReason = "undecryptable" // no frame of a stream was decryptable for 8 seconds
+	AlarmMessage       AlarmReason = "message"       // a chat message or caption is forged or altered
+	AlarmHidden        AlarmReason = "hidden"        // the group has, or was to get, a member outside the roster
+	AlarmRollback      AlarmReason = "rollback"      // the server orders an earlier epoch
+	AlarmDowngrade     AlarmReason = "downgrade"     // the server offers less than the meeting requires
+	AlarmHandshake     AlarmReason = "handshake"     // a commit or Welcome is invalid
+	AlarmRefused       AlarmReason = "refused"       // the members refuse the client's KeyPackage
+)
+
+// Alarm is an Event with evidence that the server or a member violates the end-to-end encryption
+// protocol. An equal alarm repeats at most every 10 seconds.
+type Alarm struct {
+	Reason AlarmReason
+	// Participant is the ID of the participant concerned, if there is one.
+	Participant string
+	Detail      string
+}
+
+// Kind implements Event.
+func (*EncryptionStatus) Kind() string { return "client.encryption" }
+
+// Kind implements Event.
+func (*Alarm) Kind() string { return "client.alarm" }
+
+// queuedRequests limits the protocol's requests that wait to be sent.
+const queuedRequests = 1024
+
+// Encryption is a client's end-to-end encryption. It is safe for concurrent use.
+type Encryption struct {
+	c       *Client
+	pin     e2eeformat.Pin // at the time of joining
+	session *e2ee.Session
+	outbox  chan wire.Request
+}
+
+// EncryptionOf returns a client's end-to-end encryption, or nil if Config.E2EE is not set.
+func EncryptionOf(c *Client) *Encryption { return c.encryption }
+
+// newEncryption returns nil if end-to-end encryption is off. The fragment is that of Config.URL.
+func newEncryption(c *Client, fragment string) (*Encryption, error) {
+	if c.cfg.E2EE == "" {
+		return nil, nil
+	}
+	pin, known := pins[c.cfg.E2EE]
+	if !known {
+		return nil, fmt.Errorf("client: unknown E2EE level %q", c.cfg.E2EE)
+	}
+	link, _ := url.ParseQuery(fragment) // it returns the valid parameters despite an error
+	e := &Encryption{c: c, pin: max(pin, pins[E2EELevel(link.Get("e2ee"))]), outbox: make(chan wire.Request, queuedRequests)}
+	e.session = e2ee.NewSession(sessionOwner{e}, e.pin)
+	return e, nil
+}
+
+// Status returns the current status.
+func (e *Encryption) Status() EncryptionStatus { return convertStatus(e.session.Status()) }
+
+// Wait blocks until the mode has left EncryptionStarting for the first time.
+func (e *Encryption) Wait(ctx context.Context) error {
+	return e.explain(e.session.WaitStarted(ctx))
+}
+
+// ExportKey returns a 32-byte key for the application's own use, such as data channels. All members
+// get the same key for a label in an epoch.
+func (e *Encryption) ExportKey(ctx context.Context, label string) (key []byte, epoch int64, err error) {
+	key, epoch, err = e.session.ExportKey(ctx, label)
+	return key, epoch, e.explain(err)
+}
+
+// SetPolicy sets the room's encryption policy. Neither required nor zeroTrust can be taken back. It
+// requires the host role.
+func (e *Encryption) SetPolicy(ctx context.Context, policy wire.EncryptionPolicy, zeroTrust bool) error {
+	_, err := request[*wire.SetEncryptionOK](ctx, e.c, &wire.SetEncryption{Policy: policy, ZeroTrust: zeroTrust})
+	return err
+}
+
+// checkPolicy leaves a meeting whose policy is too weak, before any media is negotiated.
+func (e *Encryption) checkPolicy(ctx context.Context, joined *wire.JoinOK) error {
+	if e2ee.PinOf(joined.Encryption) >= e.pin {
+		return nil
+	}
+	l := e.c.link
+	_, _ = l.first(ctx, l.conn, &wire.Leave{}) // an event may precede the reply
+	_ = l.conn.CloseNow()
+	return ErrWeakEncryption
+}
+
+func (e *Encryption) start(ctx context.Context, joined *wire.JoinOK) {
+	e.session.Start(joined)
+	e.c.work.Go(func() { e.sendRequests(ctx) })
+	e.c.work.Go(func() {
+		defer e.session.Close()
+		ticker := time.NewTicker(e2ee.TickInterval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ticker.C:
+				e.session.Tick()
+			case <-e.c.media.dataOver: // closed after the last event was handled
+				return
+			}
+		}
+	})
+}
+
+func (e *Encryption) sendRequests(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case r := <-e.outbox:
+			_, err := e.c.link.request(ctx, r)
+			if err == nil || ctx.Err() != nil {
+				continue
+			}
+			if _, isKey := r.(*wire.E2EEKey); isKey {
+				e.c.link.abort(err, true)
+			}
+			e.c.log.Debug("client: encryption request refused", slog.Any("error", err)) // as is a commit that lost a race
+		}
+	}
+}
+
+// request sends any request of the application, encrypting and decrypting text.
+func (e *Encryption) request(ctx context.Context, r wire.Request) (_ wire.Reply, err error) {
+	switch r.(type) {
+	case *wire.Chat, *wire.ChatEdit, *wire.Caption:
+		r, err = e.session.Seal(ctx, r)
+	case *wire.Subscribe: // so that the first key frame is one that the client can decrypt
+		err = e.session.WaitStarted(ctx)
+	}
+	if err != nil {
+		return nil, e.explain(err)
+	}
+	for retried := false; ; retried = true {
+		reply, err := e.c.link.request(ctx, r)
+		history, isHistory := reply.(*wire.HistoryOK)
+		if !isHistory {
+			return reply, err
+		}
+		var stale bool
+		if history.Lines, stale, err = e.session.OpenHistory(ctx, history.Lines); err != nil || !stale || retried {
+			return history, err
+		}
+	}
+}
+
+// explain replaces the error of a wait that the end of the client interrupted.
+func (e *Encryption) explain(err error) error {
+	if !errors.Is(err, ErrNoKey) {
+		return err
+	}
+	e.c.link.mu.Lock()
+	defer e.c.link.mu.Unlock()
+	if e.c.link.end != nil {
+		return e.c.link.end
+	}
+	return err
+}
+
+// sessionOwner implements e2ee.Owner.
+type sessionOwner struct{ *Encryption }
+
+func (o sessionOwner) Send(r wire.Request) {
+	select {
+	case o.outbox <- r:
+	default:
+		o.c.link.abort(errors.New("client: the server does not answer encryption requests"), true)
+	}
+}
+
+func (o sessionOwner) Deliver(e wire.Event) { o.c.events.put(e) }
+
+func (o sessionOwner) ReportStatus(s e2ee.Status) {
+	status := convertStatus(s)
+	o.c.events.put(&status)
+}
+
+func (o sessionOwner) ReportAlarm(a e2ee.Alarm) {
+	o.c.log.Warn("client: encryption alarm", slog.String("reason", string(a.Kind)), slog.String("detail", a.Detail))
+	o.c.events.put(&Alarm{Reason: AlarmReason(a.Kind), Participant: a.Participant, Detail: a.Detail})
+}
+
+func (o sessionOwner) Roster() ([]wire.Participant, bool) {
+	breakouts, _ := o.c.room.breakouts()
+	return o.c.room.snapshot(), len(breakouts.Rooms) > 0
+}
+
+func convertStatus(s e2ee.Status) EncryptionStatus {
+	status := EncryptionStatus{
+		Mode: EncryptionMode(s.Mode), Policy: s.Policy, Causes: slices.Clone(s.Causes), Epoch: s.Epoch,
+		SecurityCode: s.Code, Paused: s.Paused, Restarts: s.Restarts,
+	}
+	for level, pin := range pins {
+		if pin == s.Pin {
+			status.Level = level
+		}
+	}
+	for _, m := range s.Members {
+		status.Members = append(status.Members, GroupMember{Participant: m.Participant, Name: m.Name})
+	}
+	return status
+}

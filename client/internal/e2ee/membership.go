@@ -1,0 +1,273 @@
+package e2ee
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/perc/mls"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+var base64url = base64.RawURLEncoding
+
+// A member is a leaf with its parsed credential.
+type member struct {
+	e2eeformat.Credential
+	leaf mls.Member
+}
+
+// An epoch has passed the checks of the protocol.
+type epoch struct {
+	*mls.Epoch
+	number  int64 // as signaling counts
+	members []member
+}
+
+// membership is the client's place in the MLS group. It makes and checks KeyPackages, commits and
+// Welcomes.
+type membership struct {
+	room string
+	self e2eeformat.Credential
+	pin  e2eeformat.Pin // only rises
+	// mayAdd reports whether a participant may be given the keys.
+	mayAdd func(e2eeformat.Credential) bool
+
+	applicant *mls.Applicant
+	pending   *mls.PendingCommit
+	current   *epoch // nil outside the group
+	last      epoch  // the one entered last, possibly erased
+}
+
+// newKeyPackage leaves the group and applies for a new leaf.
+func (m *membership) newKeyPackage() (string, error) {
+	m.leave()
+	var err error
+	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, Credential: func([]byte) ([]byte, error) { return m.self.Encode() }})
+	if err != nil {
+		return "", err
+	}
+	return base64url.EncodeToString(m.applicant.KeyPackage()), nil
+}
+
+// commit makes the commit of a task and returns the participants that it leaves out. The commit
+// takes effect when applyCommit gets it back.
+func (m *membership) commit(task *wire.E2EETask) (_ *mls.PendingCommit, refused []string, err error) {
+	if err := m.checkOrder(task.Epoch); err != nil {
+		return nil, nil, err
+	}
+	base := m.current
+	switch {
+	case task.Create && m.applicant != nil && task.Epoch <= math.MaxUint32:
+		group, err := m.applicant.CreateGroup(e2eeformat.NewGroupID(e2eeformat.GroupSettings{Room: m.room, Pin: m.pin, EpochOffset: uint32(task.Epoch - 1)}))
+		if err != nil {
+			return nil, nil, err
+		}
+		defer group.Erase()
+		base = &epoch{Epoch: group, members: []member{{Credential: m.self}}}
+	case task.Create || base == nil || task.Epoch != base.number+1:
+		return nil, nil, errors.New("e2ee: the task does not fit the group")
+	}
+	var removed []uint32
+	present := map[string]bool{}
+	for _, other := range base.members {
+		if other.leaf.Leaf != base.OwnLeaf() && slices.Contains(task.Remove, other.Participant) {
+			removed = append(removed, other.leaf.Leaf)
+		} else {
+			present[other.Participant] = true
+		}
+	}
+	var added []string
+	var keyPackages [][]byte
+	for _, add := range task.Add {
+		if keyPackage := m.inspect(add); keyPackage != nil && !present[add.Participant] {
+			present[add.Participant] = true
+			added, keyPackages = append(added, add.Participant), append(keyPackages, keyPackage)
+		} else {
+			refused = append(refused, add.Participant)
+		}
+	}
+	pending, err := base.Commit(removed, keyPackages)
+	if err != nil {
+		// A KeyPackage that conflicts with the tree must not keep the others out.
+		var usable [][]byte
+		for i, keyPackage := range keyPackages {
+			if trial, err := base.Commit(removed, append(usable, keyPackage)); err == nil {
+				trial.Next.Erase()
+				usable = append(usable, keyPackage)
+			} else {
+				refused = append(refused, added[i])
+			}
+		}
+		if pending, err = base.Commit(removed, usable); err != nil {
+			return nil, nil, err
+		}
+	}
+	m.discardPending()
+	m.pending = pending
+	return pending, refused, nil
+}
+
+// inspect returns the KeyPackage of an Add, or nil if it is not acceptable.
+func (m *membership) inspect(add wire.E2EEAdd) []byte {
+	keyPackage, err := base64url.DecodeString(add.KeyPackage)
+	if err != nil {
+		return nil
+	}
+	leaf, err := mls.InspectKeyPackage(mls.X25519, keyPackage)
+	if err != nil {
+		return nil
+	}
+	credential, err := e2eeformat.ParseCredential(leaf.Credential)
+	if err != nil || credential.Participant != add.Participant || !m.mayAdd(credential) {
+		return nil
+	}
+	return keyPackage
+}
+
+func (m *membership) applyCommit(e *wire.E2EECommitted) error {
+	if err := m.checkOrder(e.Epoch); err != nil {
+		return err
+	}
+	commit, err := base64url.DecodeString(e.Commit)
+	if err != nil {
+		return fmt.Errorf("e2ee: decode commit: %w", err)
+	}
+	if own := m.pending; own != nil && bytes.Equal(own.Message, commit) {
+		m.pending = nil
+		return m.enter(e.Epoch, own.Next)
+	}
+	if m.current == nil {
+		return errors.New("e2ee: a commit arrived outside the group")
+	}
+	next, info, err := m.current.Process(commit)
+	if err != nil {
+		return err
+	}
+	if info.Private || info.OtherProposals > 0 || !sameIdentity(leafAt(m.current.Epoch, info.Committer), leafAt(next, info.Committer)) {
+		next.Erase()
+		return errors.New("e2ee: the commit is private, changes its author's identity, or does more than add and remove")
+	}
+	return m.enter(e.Epoch, next)
+}
+
+func (m *membership) applyWelcome(e *wire.E2EEWelcome) error {
+	if err := m.checkOrder(e.Epoch); err != nil {
+		return err
+	}
+	if m.applicant == nil {
+		return errors.New("e2ee: a Welcome arrived without a KeyPackage")
+	}
+	welcome, err := base64url.DecodeString(e.Welcome)
+	if err != nil {
+		return fmt.Errorf("e2ee: decode Welcome: %w", err)
+	}
+	next, err := m.applicant.Join(welcome)
+	if err != nil {
+		return err
+	}
+	return m.enter(e.Epoch, next)
+}
+
+// enter makes next the current epoch, or erases it.
+func (m *membership) enter(number int64, next *mls.Epoch) (err error) {
+	defer func() {
+		if err != nil {
+			next.Erase()
+		}
+	}()
+	settings, err := e2eeformat.ParseGroupID(next.GroupID())
+	if err != nil {
+		return err
+	}
+	if settings.Pin < m.pin {
+		return &Alarm{Kind: AlarmDowngrade, Detail: "the group is weaker than the meeting requires"}
+	}
+	actual := int64(settings.EpochOffset) + int64(min(next.Number(), math.MaxUint32+1))
+	if err := m.checkOrder(actual); err != nil {
+		return err
+	}
+	if settings.Room != m.room || actual != number || actual > math.MaxUint32 {
+		return errors.New("e2ee: the group is of another room or epoch")
+	}
+	members, err := m.parseMembers(next)
+	if err != nil {
+		return err
+	}
+	m.leave()
+	m.current = &epoch{next, number, members}
+	m.last, m.pin = *m.current, settings.Pin
+	return nil
+}
+
+// parseMembers parses only the credentials that the last epoch did not have.
+func (m *membership) parseMembers(e *mls.Epoch) ([]member, error) {
+	leaves, known := e.Members(), m.last.members
+	members, seen := make([]member, len(leaves)), make(map[string]bool, len(leaves))
+	for i, leaf := range leaves {
+		for len(known) > 0 && known[0].leaf.Leaf < leaf.Leaf {
+			known = known[1:]
+		}
+		if len(known) > 0 && known[0].leaf.Leaf == leaf.Leaf && sameIdentity(known[0].leaf, leaf) {
+			members[i] = known[0]
+		} else {
+			credential, err := e2eeformat.ParseCredential(leaf.Credential)
+			if err != nil {
+				return nil, err
+			}
+			members[i] = member{credential, leaf}
+		}
+		participant := members[i].Participant
+		if seen[participant] {
+			return nil, &Alarm{AlarmHidden, participant, "two leaves name one participant"}
+		}
+		seen[participant] = true
+		if leaf.Leaf >= e2eeformat.MaxLeaves {
+			return nil, errors.New("e2ee: the group is too large")
+		}
+	}
+	return members, nil
+}
+
+// leave zeroizes the secrets of the group.
+func (m *membership) leave() {
+	m.discardPending()
+	if m.applicant != nil {
+		m.applicant.Erase()
+	}
+	if m.current != nil {
+		m.current.Erase()
+	}
+	m.applicant, m.current = nil, nil
+}
+
+func (m *membership) discardPending() {
+	if m.pending != nil {
+		m.pending.Next.Erase()
+		m.pending = nil
+	}
+}
+
+func (m *membership) checkOrder(number int64) error {
+	if number <= m.last.number {
+		return &Alarm{Kind: AlarmRollback, Detail: fmt.Sprintf("epoch %d does not follow epoch %d", number, m.last.number)}
+	}
+	return nil
+}
+
+func leafAt(e *mls.Epoch, index uint32) mls.Member {
+	for _, leaf := range e.Members() {
+		if leaf.Leaf == index {
+			return leaf
+		}
+	}
+	return mls.Member{}
+}
+
+func sameIdentity(a, b mls.Member) bool {
+	return bytes.Equal(a.Credential, b.Credential) && bytes.Equal(a.SignatureKey, b.SignatureKey)
+}

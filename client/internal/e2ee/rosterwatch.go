@@ -1,0 +1,44 @@
+package e2ee
+
+import (
+	"maps"
+	"time"
+)
+
+// removalGrace is how long a participant that has left the roster may still have a leaf.
+const removalGrace = 15 * time.Second
+
+// A rosterWatch checks the members of the group against the roster that the application sees.
+type rosterWatch struct {
+	present           map[string]bool
+	leftAt            map[string]time.Time
+	breakoutsOpen     bool
+	breakoutsClosedAt time.Time
+}
+
+func (w *rosterWatch) update(participants []string, breakoutsOpen bool, now time.Time) {
+	present := make(map[string]bool, len(participants))
+	for _, id := range participants {
+		present[id] = true
+	}
+	if w.leftAt == nil {
+		w.leftAt = map[string]time.Time{}
+	}
+	for id := range w.present {
+		if !present[id] {
+			w.leftAt[id] = now
+		}
+	}
+	maps.DeleteFunc(w.leftAt, func(_ string, at time.Time) bool { return now.Sub(at) > removalGrace })
+	if w.breakoutsOpen && !breakoutsOpen {
+		w.breakoutsClosedAt = now
+	}
+	w.present, w.breakoutsOpen = present, breakoutsOpen
+}
+
+// knows reports whether a participant is accounted for. While there are breakout rooms the roster
+// covers only one of them, so every participant is.
+func (w *rosterWatch) knows(participant string, now time.Time) bool {
+	return w.breakoutsOpen || w.present[participant] ||
+		now.Sub(w.breakoutsClosedAt) <= removalGrace || now.Sub(w.leftAt[participant]) <= removalGrace
+}

@@ -1,0 +1,77 @@
+package e2ee
+
+import (
+	"errors"
+
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Mode says how the client protects media and chat.
+type Mode string
+
+// The modes, as package client documents them.
+const (
+	Starting  Mode = "starting"
+	Encrypted Mode = "encrypted"
+	Fallback  Mode = "fallback"
+)
+
+// Status is a snapshot of a Session. Its slices are never changed.
+type Status struct {
+	Mode    Mode
+	Policy  wire.EncryptionPolicy
+	Pin     e2eeformat.Pin
+	Causes  []wire.FallbackCause
+	Epoch   int64
+	Code    string
+	Members []e2eeformat.Credential
+	Paused  bool
+	// Restarts counts the changes of the group ID, which the node cannot conceal.
+	Restarts int
+}
+
+// AlarmKind names the evidence that the node or a member violates the protocol.
+type AlarmKind string
+
+// The kinds of alarms, as package client documents them.
+const (
+	AlarmTampered      AlarmKind = "tampered"
+	AlarmReplayed      AlarmKind = "replayed"
+	AlarmSwapped       AlarmKind = "swapped"
+	AlarmUndecryptable AlarmKind = "undecryptable"
+	AlarmMessage       AlarmKind = "message"
+	AlarmHidden        AlarmKind = "hidden"
+	AlarmRollback      AlarmKind = "rollback"
+	AlarmDowngrade     AlarmKind = "downgrade"
+	AlarmHandshake     AlarmKind = "handshake"
+	AlarmRefused       AlarmKind = "refused"
+)
+
+// An Alarm is also the error of the operation that caused it.
+type Alarm struct {
+	Kind        AlarmKind
+	Participant string
+	Detail      string
+}
+
+func (a *Alarm) Error() string { return "e2ee: " + a.Detail }
+
+// alarmOf treats an error without a kind as an invalid handshake message.
+func alarmOf(err error) *Alarm {
+	if alarm, ok := errors.AsType[*Alarm](err); ok {
+		return alarm
+	}
+	return &Alarm{Kind: AlarmHandshake, Detail: err.Error()}
+}
+
+// PinOf returns the pin that a state calls for.
+func PinOf(state wire.EncryptionState) e2eeformat.Pin {
+	switch {
+	case state.Policy != wire.EncryptionRequired:
+		return e2eeformat.PinNone
+	case state.ZeroTrust:
+		return e2eeformat.PinZeroTrust
+	}
+	return e2eeformat.PinRequired
+}

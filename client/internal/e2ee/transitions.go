@@ -1,0 +1,114 @@
+package e2ee
+
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	// forceSwitchDelay is when a client sends with the epoch that it entered, whatever the node says.
+	forceSwitchDelay = 5 * time.Second
+	// plaintextDrain is how long plaintext in flight is accepted after encryption returns.
+	plaintextDrain = time.Second
+	// keyRetention is how long media keys are kept after a later epoch was entered.
+	keyRetention = 10 * time.Second
+)
+
+// A mediaMode says what the client sends and accepts.
+type mediaMode struct {
+	sendEpoch      int64 // 0: no ciphertext is sent
+	sendsPlaintext bool
+	// The latest period in which plaintext is accepted. Its end is zero while the fallback lasts.
+	plaintextFrom, plaintextUntil time.Time
+}
+
+// acceptsPlaintext judges by the time of arrival, because the application may read a frame later.
+func (m *mediaMode) acceptsPlaintext(arrived time.Time) bool {
+	return !m.plaintextFrom.IsZero() && !arrived.Before(m.plaintextFrom) && (m.plaintextUntil.IsZero() || arrived.Before(m.plaintextUntil))
+}
+
+// transitions follows the node's encryption state as far as that cannot weaken the meeting unnoticed.
+type transitions struct {
+	firstEpoch, lastEpoch int64 // the latest run of consecutive epochs entered
+	sendEpoch             int64 // never decreases
+	keepFrom              int64 // the media keys of earlier epochs are due for erasure
+	sendsPlaintext        bool
+	acceptsPlaintext      bool
+	paused                bool
+	plaintextFrom         time.Time
+	drainUntil            time.Time
+	recent                []enteredEpoch // within keyRetention, oldest first
+}
+
+type enteredEpoch struct {
+	number int64
+	at     time.Time
+}
+
+// follow acts on a state whose fallback the caller has checked against the pin.
+func (t *transitions) follow(state wire.EncryptionState, now time.Time) {
+	plaintext := len(state.Fallback) > 0
+	if plaintext {
+		if !t.acceptsPlaintext {
+			t.plaintextFrom = now
+		}
+		t.acceptsPlaintext, t.drainUntil = true, time.Time{}
+	}
+	if state.Phase != wire.PhaseExecute {
+		return
+	}
+	t.sendsPlaintext, t.sendEpoch = plaintext, max(t.sendEpoch, state.Epoch)
+	if !plaintext && t.acceptsPlaintext && t.drainUntil.IsZero() {
+		t.drainUntil = now.Add(plaintextDrain)
+	}
+}
+
+func (t *transitions) forbidPlaintext() {
+	t.sendsPlaintext, t.acceptsPlaintext, t.plaintextFrom = false, false, time.Time{}
+}
+
+func (t *transitions) enter(number int64, now time.Time) {
+	if t.firstEpoch == 0 || number != t.lastEpoch+1 {
+		t.firstEpoch = number
+	}
+	t.lastEpoch = number
+	t.recent = append(t.recent, enteredEpoch{number, now})
+}
+
+// expire acts on the deadlines that have passed.
+func (t *transitions) expire(now time.Time) {
+	if !t.drainUntil.IsZero() && !now.Before(t.drainUntil) {
+		t.acceptsPlaintext = false
+	}
+	for _, e := range t.recent {
+		if now.Sub(e.at) >= forceSwitchDelay {
+			t.sendEpoch = max(t.sendEpoch, e.number)
+		}
+		if now.Sub(e.at) >= keyRetention {
+			t.keepFrom, t.recent = e.number, t.recent[1:]
+		}
+	}
+}
+
+func (t *transitions) mode() Mode {
+	switch {
+	case t.acceptsPlaintext:
+		return Fallback
+	case t.hasSendKey():
+		return Encrypted
+	}
+	return Starting
+}
+
+func (t *transitions) mediaMode() *mediaMode {
+	m := &mediaMode{sendsPlaintext: t.sendsPlaintext, plaintextFrom: t.plaintextFrom, plaintextUntil: t.drainUntil}
+	if t.hasSendKey() && !t.paused {
+		m.sendEpoch = t.sendEpoch
+	}
+	return m
+}
+
+func (t *transitions) hasSendKey() bool {
+	return t.firstEpoch > 0 && t.firstEpoch <= t.sendEpoch && t.sendEpoch <= t.lastEpoch
+}
