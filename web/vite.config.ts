@@ -25,7 +25,7 @@ export default defineConfig({
       },
     },
   },
-  worker: { format: 'es' },
+  worker: { format: 'es', plugins: () => [fixTsMls()] }, // the account worker imports @hpke/core
   server: {
     // `npx vite` beside a running appliance, for work on the client.
     proxy: {

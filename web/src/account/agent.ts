@@ -4,12 +4,11 @@
 
 import { Failure, failureOf } from '../api';
 import type { Refused } from '../api';
-import { base64url, fromBase64 } from './bytes';
+import { base64url, fromBase64, sha256 } from './bytes';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Identity } from './identity';
 import type { Grant, Organisation, Request, SignedIn, User } from './identity';
-import { sha256 } from './hkdf';
 import { Kms } from './kms';
 import type { Way } from './line';
 import { inPairs, inWords, offered, readKnown, same } from './trust';

@@ -62,6 +62,10 @@ export function hex(bytes: Uint8Array): string {
   return [...bytes].map((b) => b.toString(16).padStart(2, '0')).join('');
 }
 
+export async function sha256(message: Uint8Array): Promise<Bytes> {
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', message as Bytes));
+}
+
 export const malformed = () => new Failure('sealed', 'malformed message');
 
 /** Reads from the front; what is not there is a Failure. */

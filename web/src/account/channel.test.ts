@@ -6,8 +6,7 @@ import { bytes16, concat, fromBase64, hex, Reader, utf8 } from './bytes';
 import type { Bytes } from './bytes';
 import { derive, finish, kind, open, pad, verifyIdentity } from './channel';
 import type { Trust } from './channel';
-import { aes256gcm, exportOnly, schedule } from './hpke';
-import { sha3x256, sha3x512, shake256 } from './keccak';
+import { aes256gcm, exportOnly, setupRecipient, setupSender } from './hpke';
 import { hybrid, p256 } from './kem';
 import { decapsulate, recipient, unhex } from './testing/golden';
 
@@ -46,7 +45,7 @@ describe.each(suites)('a recorded session of $name', ({ suite, kem, name }) => {
     r.end();
     expect(hex(header.slice(4))).toBe(hex(peer.hash));
     const own = await recipient(suite, unhex(g.staticPrivateKey), peer.keys.get(suite)!);
-    const context = await schedule(kem, await own.decapsulate(enc), aes256gcm, concat(utf8('sotto kms 1 open\0'), header));
+    const context = await setupRecipient(kem, aes256gcm, own, enc, concat(utf8('sotto kms 1 open\0'), header));
     return { ephemeral: await context.open(sealed), secret: await context.export('sotto kms 1 static', 32) };
   }
 
@@ -112,25 +111,16 @@ test('a session that is begun here is accepted by who has the static key, and by
   const r = new Reader(frame);
   const header = r.take(36);
   expect(hex(header.slice(0, 4))).toBe('03010002');
-  const context = await schedule(p256, await own.decapsulate(r.bytes16()), aes256gcm, concat(utf8('sotto identity 1 open\0'), header));
+  const context = await setupRecipient(p256, aes256gcm, own, r.bytes16(), concat(utf8('sotto identity 1 open\0'), header));
   const ephemeral = await context.open(r.bytes16());
   r.end();
   const id = new Uint8Array(16).fill(9);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', frame));
-  const { enc, secret } = await p256.encapsulate(ephemeral);
-  const fresh = await schedule(p256, secret, exportOnly, concat(utf8('sotto identity 1 accept\0'), hash, id));
+  const { enc, context: fresh } = await setupSender(p256, exportOnly, ephemeral, concat(utf8('sotto identity 1 accept\0'), hash, id));
   const unconfirmed = concat(new Uint8Array([kind.accept]), id, bytes16(enc));
   const keys = await derive('identity', await context.export('sotto identity 1 static', 32), await fresh.export('sotto identity 1 ephemeral', 32), frame, unconfirmed);
   const session = await done(concat(unconfirmed, keys.confirm));
   expect(session.binding).toEqual(keys.binding);
-});
-
-test('the sponge gives the known answers of FIPS 202', () => {
-  expect(hex(sha3x256(new Uint8Array()))).toBe('a7ffc6f8bf1ed76651c14756a061d662f580ff4de43b49fa82d80a4b80f8434a');
-  expect(hex(sha3x256(utf8('abc')))).toBe('3a985da74fe225b2045c172d6bd390bd855f086e3e9d525b46bfe24511431532');
-  expect(hex(sha3x512(utf8('abc'))).slice(0, 32)).toBe('b751850b1a57168a5693cd924b6b096e');
-  expect(hex(shake256(new Uint8Array(), 32))).toBe('46b9dd2b0ba88d13233b3feb743eeb243fcd52ea62b81b82b50c27646ed5762f');
-  expect(hex(sha3x256(new Uint8Array(200).fill(0xa3)))).toBe('79f38adec5c20307a98ef76e8324afbfd46cfd81b22e3973c65fa1bd9de31787');
 });
 
 // One vector has a ciphertext that is none, which the tests never have.

@@ -1,12 +1,13 @@
 // The secure channel to a service of the customer's (docs/reference/kms-protocol.md §3):
 // who it is, the handshake, and the sealing of texts. Carries nothing itself.
 
+import { expand, extract } from '@noble/hashes/hkdf.js';
+import { sha256 as sha256Hash } from '@noble/hashes/sha2.js';
 import { Failure } from '../api';
-import { bytes16, concat, equal, integer, malformed, Reader, utf8 } from './bytes';
+import { bytes16, concat, equal, integer, malformed, Reader, sha256, utf8 } from './bytes';
 import type { Bytes } from './bytes';
 import { certified, signedBy } from './certificate';
-import { expand, extract, sha256 } from './hkdf';
-import { aes256gcm, exportOnly, schedule } from './hpke';
+import { aes256gcm, exportOnly, setupRecipient, setupSender } from './hpke';
 import { hasHybrid, hybrid, p256 } from './kem';
 import type { Kem, Recipient } from './kem';
 
@@ -77,8 +78,7 @@ export interface Opening { frame: Bytes; finish(answer: Bytes): Promise<Session>
 export async function open(peer: Peer, suite: number, kem: Kem): Promise<Opening> {
   const ephemeral = await kem.generate();
   const header = concat(integer(kind.open, 1), integer(version, 1), integer(suite, 2), peer.hash);
-  const { enc, secret } = await kem.encapsulate(peer.keys.get(suite)!);
-  const context = await schedule(kem, secret, aes256gcm, concat(label(peer.service, 'open'), zero, header));
+  const { enc, context } = await setupSender(kem, aes256gcm, peer.keys.get(suite)!, concat(label(peer.service, 'open'), zero, header));
   const frame = concat(header, bytes16(enc), bytes16(await context.seal(ephemeral.publicKey)));
   const staticSecret = await context.export(`sotto ${peer.service} 1 static`, 32);
   return { frame, finish: (answer) => finish(peer.service, kem, ephemeral, staticSecret, frame, answer) };
@@ -93,7 +93,7 @@ export async function finish(service: Service, kem: Kem, ephemeral: Recipient, s
   const confirm = r.take(32);
   r.end();
   const info = concat(label(service, 'accept'), zero, await sha256(opening), id);
-  const context = await schedule(kem, await ephemeral.decapsulate(enc), exportOnly, info);
+  const context = await setupRecipient(kem, exportOnly, ephemeral, enc, info);
   const keys = await derive(service, staticSecret, await context.export(`sotto ${service} 1 ephemeral`, 32), opening, answer.slice(0, -32));
   if (!equal(confirm, keys.confirm)) throw new Failure('untrusted', 'key confirmation failed');
   return new Session(service, id, keys.binding, keys.toService, keys.toClient);
@@ -105,17 +105,17 @@ interface Half { key: CryptoKey; iv: Bytes }
 export async function derive(service: Service, staticSecret: Bytes, ephemeralSecret: Bytes, opening: Bytes, unconfirmed: Bytes) {
   const parts = [opening, unconfirmed].flatMap((p) => [integer(p.length, 4), p]);
   const transcript = await sha256(concat(label(service, 'transcript'), zero, ...parts));
-  const prk = await extract(staticSecret, ephemeralSecret);
+  const prk = extract(sha256Hash, ephemeralSecret, staticSecret);
   for (const b of [staticSecret, ephemeralSecret]) b.fill(0);
-  const k = (name: string, length: number) => expand(prk, concat(label(service, name), zero, transcript), length);
+  const k = (name: string, length: number) => expand(sha256Hash, prk, concat(label(service, name), zero, transcript), length) as Bytes;
   const half = async (name: string): Promise<Half> => {
-    const raw = await k(`${name} key`, 32);
+    const raw = k(`${name} key`, 32);
     const key = await subtle.importKey('raw', raw, 'AES-GCM', false, ['encrypt', 'decrypt']);
     raw.fill(0);
-    return { key, iv: await k(`${name} iv`, 12) };
+    return { key, iv: k(`${name} iv`, 12) };
   };
   const keys = {
-    confirm: await k('confirm', 32), binding: await k('binding', 32),
+    confirm: k('confirm', 32), binding: k('binding', 32),
     toService: await half('to kms'), toClient: await half('to client'), // named so for every service
   };
   prk.fill(0);

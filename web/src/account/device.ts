@@ -1,9 +1,8 @@
 // The key of this browser, by which it proves that a token is its own. It is made
 // here and cannot leave: WebCrypto gives signatures, never the key.
 
-import { base64url, concat, integer, utf8 } from './bytes';
+import { base64url, concat, integer, sha256, utf8 } from './bytes';
 import type { Bytes } from './bytes';
-import { sha256 } from './hkdf';
 
 const { subtle } = crypto;
 

@@ -1,42 +1,51 @@
-// HPKE in base mode (RFC 9180) as far as the channel needs it: with HKDF-SHA256,
-// one text sealed by AES-256-GCM, and secrets exported.
+// HPKE in base mode (RFC 9180) with HKDF-SHA256: @hpke/core over the KEMs of kem.ts.
 
-import { concat, integer, utf8 } from './bytes';
+import { Aes256Gcm, CipherSuite, ExportOnly, HkdfSha256 } from '@hpke/core';
+import type { AeadInterface, EncryptionContext, KemInterface } from '@hpke/core';
+import { utf8 } from './bytes';
 import type { Bytes } from './bytes';
-import { expandLabeled, extractLabeled } from './hkdf';
-import type { Kem } from './kem';
+import type { Kem, Recipient } from './kem';
 
-const { subtle } = crypto;
-
-// Ids of RFC 9180 §7.
-const hkdfSha256 = 0x0001;
-export const aes256gcm = 0x0002;
-export const exportOnly = 0xffff;
+export const aes256gcm = new Aes256Gcm();
+export const exportOnly = new ExportOnly();
 
 export interface Context {
-  /** Seals the first text: there is no second one here. */
-  seal(text: Bytes): Promise<Bytes>;
-  open(sealed: Bytes): Promise<Bytes>;
+  seal(plaintext: Bytes): Promise<Bytes>;
+  open(ciphertext: Bytes): Promise<Bytes>;
   export(label: string, length: number): Promise<Bytes>;
 }
 
-/** The context of both sides (RFC 9180 §5.1); it overwrites the secret. */
-export async function schedule(kem: Kem, secret: Bytes, aead: number, info: Bytes): Promise<Context> {
-  const none = new Uint8Array();
-  const suite = concat(utf8('HPKE'), integer(kem.id, 2), integer(hkdfSha256, 2), integer(aead, 2));
-  const context = concat(integer(0, 1), await extractLabeled(suite, none, 'psk_id_hash', none), await extractLabeled(suite, none, 'info_hash', info));
-  const prk = await extractLabeled(suite, secret, 'secret', none);
+/** SetupBaseS of RFC 9180 §5.1.1. */
+export async function setupSender(kem: Kem, aead: AeadInterface, publicKey: Bytes, info: Bytes): Promise<{ enc: Bytes; context: Context }> {
+  const { enc, secret } = await kem.encapsulate(publicKey);
+  const context = await suiteFor(kem, aead, secret, enc).createSenderContext({ recipientPublicKey: unusedKey, info });
   secret.fill(0);
-  const exporter = await expandLabeled(suite, prk, 'exp', context, 32);
-  const gcm = async (use: 'encrypt' | 'decrypt', text: Bytes) => {
-    const [key, iv] = await Promise.all([expandLabeled(suite, prk, 'key', context, 32), expandLabeled(suite, prk, 'base_nonce', context, 12)]);
-    const k = await subtle.importKey('raw', key, 'AES-GCM', false, [use]);
-    key.fill(0);
-    return new Uint8Array(await subtle[use]({ name: 'AES-GCM', iv }, k, text));
+  return { enc, context: adapt(context) };
+}
+
+/** SetupBaseR of RFC 9180 §5.1.1. */
+export async function setupRecipient(kem: Kem, aead: AeadInterface, recipient: Recipient, enc: Bytes, info: Bytes): Promise<Context> {
+  const secret = await recipient.decapsulate(enc);
+  const context = await suiteFor(kem, aead, secret, enc).createRecipientContext({ recipientKey: unusedKey, enc, info });
+  secret.fill(0);
+  return adapt(context);
+}
+
+// The library passes keys only to its KEM, and expects one CryptoKey where the hybrid has two. It
+// therefore gets a KEM that returns the result of ours.
+const unusedKey = {} as CryptoKey;
+
+function suiteFor({ id }: Kem, aead: AeadInterface, secret: Bytes, enc: Bytes): CipherSuite {
+  const kem: Pick<KemInterface, 'id' | 'encap' | 'decap'> = {
+    id, encap: async () => ({ sharedSecret: secret.buffer, enc: enc.buffer }), decap: async () => secret.buffer,
   };
+  return new CipherSuite({ kem: kem as KemInterface, kdf: new HkdfSha256(), aead });
+}
+
+function adapt(context: EncryptionContext): Context {
   return {
-    seal: (text) => gcm('encrypt', text),
-    open: (sealed) => gcm('decrypt', sealed),
-    export: (label, length) => expandLabeled(suite, exporter, 'sec', utf8(label), length),
+    seal: async (plaintext) => new Uint8Array(await context.seal(plaintext)),
+    open: async (ciphertext) => new Uint8Array(await context.open(ciphertext)),
+    export: async (label, length) => new Uint8Array(await context.export(utf8(label), length)),
   };
 }

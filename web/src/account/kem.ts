@@ -1,10 +1,15 @@
-// The two KEMs of the channel (docs/reference/kms-protocol.md §3), on WebCrypto. Private
-// keys cannot leave it: only what was agreed on does.
+// The two KEMs of the channel (docs/reference/kms-protocol.md §3). Their private keys are
+// non-extractable WebCrypto keys.
+//
+// DHKEM(P-256) is @hpke/core's. The hybrid is composed here from WebCrypto's ML-KEM and X25519:
+// @hpke/core has none, and a key pair derived from a seed, as the draft specifies for libraries,
+// would put the private key into JavaScript memory.
 
-import { concat, integer, malformed, utf8 } from './bytes';
+import { DhkemP256HkdfSha256 } from '@hpke/core';
+import type { KemId } from '@hpke/core';
+import { sha3_256 } from '@noble/hashes/sha3.js';
+import { concat, malformed, utf8 } from './bytes';
 import type { Bytes } from './bytes';
-import { extractLabeled, expandLabeled } from './hkdf';
-import { sha3x256 } from './keccak';
 
 /** The private half of a key pair, as far as it is needed. */
 export interface Recipient {
@@ -14,7 +19,7 @@ export interface Recipient {
 }
 
 export interface Kem {
-  readonly id: number; // RFC 9180 §7.1
+  readonly id: KemId; // RFC 9180 §7.1
   generate(): Promise<Recipient>;
   encapsulate(publicKey: Bytes): Promise<{ enc: Bytes; secret: Bytes }>;
 }
@@ -30,46 +35,37 @@ const lattice = subtle as unknown as Encapsulating;
 const lattices = { name: 'ML-KEM-768' } as const;
 const rawPublic = 'raw-public' as 'raw';
 
-const agree = async (algorithm: 'ECDH' | 'X25519', privateKey: CryptoKey, other: CryptoKey) =>
-  new Uint8Array(await subtle.deriveBits({ name: algorithm, public: other }, privateKey, 256));
+const agree = async (privateKey: CryptoKey, other: CryptoKey) =>
+  new Uint8Array(await subtle.deriveBits({ name: 'X25519', public: other }, privateKey, 256));
 const raw = async (key: CryptoKey, format: 'raw' = 'raw') => new Uint8Array(await subtle.exportKey(format, key));
+
+const dhkem = new DhkemP256HkdfSha256();
 
 /** DHKEM(P-256, HKDF-SHA256), RFC 9180 §4.1. */
 export const p256: Kem = {
-  id: 0x0010,
+  id: dhkem.id,
   async generate() {
-    const pair = await subtle.generateKey(curve, false, ['deriveBits']);
+    // The library's generateKeyPair makes an extractable key.
+    const pair = await subtle.generateKey({ name: 'ECDH', namedCurve: 'P-256' }, false, ['deriveBits']);
     return p256Recipient(pair.privateKey, await raw(pair.publicKey));
   },
   async encapsulate(publicKey) {
-    const [other, own] = await Promise.all([point(publicKey), subtle.generateKey(curve, false, ['deriveBits'])]);
-    const enc = await raw(own.publicKey);
-    return { enc, secret: await p256Secret(await agree('ECDH', own.privateKey, other), enc, publicKey) };
+    const { enc, sharedSecret } = await dhkem.encap({ recipientPublicKey: await importPoint(publicKey) });
+    return { enc: new Uint8Array(enc), secret: new Uint8Array(sharedSecret) };
   },
 };
-
-const curve = { name: 'ECDH', namedCurve: 'P-256' } as const;
 
 export function p256Recipient(privateKey: CryptoKey, publicKey: Bytes): Recipient {
   return {
     publicKey,
-    decapsulate: async (enc) => p256Secret(await agree('ECDH', privateKey, await point(enc)), enc, publicKey),
+    async decapsulate(enc) {
+      const recipientKey = { privateKey, publicKey: await importPoint(publicKey) };
+      return new Uint8Array(await dhkem.decap({ enc, recipientKey }).catch(() => { throw malformed(); }));
+    },
   };
 }
 
-async function point(bytes: Bytes): Promise<CryptoKey> {
-  if (bytes.length !== 65) throw malformed();
-  return subtle.importKey('raw', bytes, curve, true, []).catch(() => { throw malformed(); });
-}
-
-async function p256Secret(agreed: Bytes, enc: Bytes, publicKey: Bytes): Promise<Bytes> {
-  const suite = concat(utf8('KEM'), integer(p256.id, 2));
-  const prk = await extractLabeled(suite, new Uint8Array(), 'eae_prk', agreed);
-  const secret = await expandLabeled(suite, prk, 'shared_secret', concat(enc, publicKey), 32);
-  agreed.fill(0);
-  prk.fill(0);
-  return secret;
-}
+const importPoint = (bytes: Bytes) => dhkem.deserializePublicKey(bytes).catch(() => { throw malformed(); });
 
 // Lengths of the lattice's half of a public key and of an encapsulation; 32 bytes of the curve's follow.
 const latticeKey = 1184;
@@ -97,7 +93,7 @@ export const hybrid: Kem = {
     ]);
     const { sharedKey, ciphertext } = await lattice.encapsulateBits('ML-KEM-768', first);
     const curveEnc = await raw(own.publicKey);
-    const secret = mix(new Uint8Array(sharedKey), await agree('X25519', own.privateKey, second), curveEnc, curvePublic);
+    const secret = mix(new Uint8Array(sharedKey), await agree(own.privateKey, second), curveEnc, curvePublic);
     return { enc: concat(new Uint8Array(ciphertext), curveEnc), secret };
   },
 };
@@ -109,14 +105,14 @@ export function hybridRecipient(open: (enc: Bytes) => Promise<Bytes>, curveKey: 
       if (enc.length !== latticeEnc + 32) throw malformed();
       const curveEnc = enc.slice(latticeEnc);
       const other = await subtle.importKey('raw', curveEnc, 'X25519', true, []);
-      return mix(await open(enc.slice(0, latticeEnc)), await agree('X25519', curveKey, other), curveEnc, publicKey.slice(latticeKey));
+      return mix(await open(enc.slice(0, latticeEnc)), await agree(curveKey, other), curveEnc, publicKey.slice(latticeKey));
     },
   };
 }
 
 function mix(first: Bytes, second: Bytes, enc: Bytes, publicKey: Bytes): Bytes {
   const all = concat(first, second, enc, publicKey, utf8('\\.//^\\'));
-  const secret = sha3x256(all);
+  const secret = sha3_256(all) as Bytes;
   for (const b of [first, second, all]) b.fill(0);
   return secret;
 }

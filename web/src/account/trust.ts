@@ -3,9 +3,8 @@
 // certificates is spoken to, and a change is a person's decision (docs/security.md).
 
 import { Failure } from '../api';
-import { equal, fromBase64, hex } from './bytes';
+import { equal, fromBase64, hex, sha256 } from './bytes';
 import type { Bytes } from './bytes';
-import { sha256 } from './hkdf';
 
 export interface Known { readonly domain: string; readonly roots: readonly Bytes[] }
 

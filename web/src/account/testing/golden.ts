@@ -1,9 +1,9 @@
 // What the tests need and browsers have themselves: private keys from a recorded
 // session, and ML-KEM, which Node's WebCrypto has not yet.
 
+import { sha3_256, sha3_512, shake256 } from '@noble/hashes/sha3.js';
 import { concat, integer } from '../bytes';
 import type { Bytes } from '../bytes';
-import { sha3x256, sha3x512, shake256 } from '../keccak';
 import { hybridRecipient, p256Recipient } from '../kem';
 import type { Recipient } from '../kem';
 
@@ -26,9 +26,9 @@ function polynomials(bytes: Uint8Array, bits: number): number[][] {
 
 /** Decapsulation of ML-KEM-768 for ciphertexts that are whole (FIPS 203, algorithms 13, 15 and 18, without the check by encrypting again, and without NTT). */
 export function decapsulate(seed: Bytes, encapsulationKey: Bytes, ciphertext: Bytes): Bytes {
-  const sigma = sha3x512(concat(seed.slice(0, 32), integer(k, 1))).slice(32);
+  const sigma = sha3_512(concat(seed.slice(0, 32), integer(k, 1))).slice(32);
   const noise = Array.from({ length: k }, (_, n) => {
-    const bit = bitsOf(shake256(concat(sigma, integer(n, 1)), 128));
+    const bit = bitsOf(shake256(concat(sigma, integer(n, 1)), { dkLen: 128 }));
     return Array.from({ length: 256 }, (_, i) => bit(4 * i) + bit(4 * i + 1) - bit(4 * i + 2) - bit(4 * i + 3));
   });
   const u = polynomials(ciphertext.slice(0, 960), 10);
@@ -39,7 +39,7 @@ export function decapsulate(seed: Bytes, encapsulationKey: Bytes, ciphertext: By
     const positive = ((c % q) + q) % q;
     if (positive > q / 4 && positive < (3 * q) / 4) message[i >> 3]! |= 1 << (i & 7);
   });
-  return sha3x512(concat(message, sha3x256(encapsulationKey))).slice(0, 32);
+  return sha3_512(concat(message, sha3_256(encapsulationKey))).slice(0, 32);
 }
 
 /** A private key as crypto/hpke of Go writes it. */
@@ -48,7 +48,7 @@ export async function recipient(suite: number, privateKey: Bytes, publicKey: Byt
     const pkcs8 = concat(unhex('3041020100301306072a8648ce3d020106082a8648ce3d030107042730250201010420'), privateKey);
     return p256Recipient(await crypto.subtle.importKey('pkcs8', pkcs8, { name: 'ECDH', namedCurve: 'P-256' }, false, ['deriveBits']), publicKey);
   }
-  const expanded = shake256(privateKey, 96);
+  const expanded = shake256(privateKey, { dkLen: 96 });
   const curveKey = await crypto.subtle.importKey('pkcs8', concat(unhex('302e020100300506032b656e04220420'), expanded.slice(64)), 'X25519', false, ['deriveBits']);
   return hybridRecipient(async (enc) => decapsulate(expanded.slice(0, 64), publicKey.slice(0, 1184), enc), curveKey, publicKey);
 }

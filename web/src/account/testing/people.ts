@@ -1,8 +1,7 @@
 // An identity service with people in it, small but strict about who may ask: what the
 // agent is tested against.
 
-import { base64url, fromBase64, utf8 } from '../bytes';
-import { sha256 } from '../hkdf';
+import { base64url, fromBase64, sha256, utf8 } from '../bytes';
 import { der } from './certificates';
 import { FakeService } from './service';
 

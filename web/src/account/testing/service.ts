@@ -1,12 +1,11 @@
 // A service of the customer's, as far as the channel goes: what the tests of its
 // clients speak to. It answers by a function, over sockets that are none.
 
-import { bytes16, concat, integer, Reader, utf8 } from '../bytes';
+import { bytes16, concat, integer, Reader, sha256, utf8 } from '../bytes';
 import type { Bytes } from '../bytes';
 import { derive, kind, pad } from '../channel';
 import type { Service } from '../channel';
-import { sha256 } from '../hkdf';
-import { aes256gcm, exportOnly, schedule } from '../hpke';
+import { aes256gcm, exportOnly, setupRecipient, setupSender } from '../hpke';
 import { p256 } from '../kem';
 import type { Recipient } from '../kem';
 import type { Answer, Socket } from '../line';
@@ -90,11 +89,10 @@ export class FakeService {
     const r = new Reader(frame);
     const header = r.take(36);
     if (header.slice(4).join() !== (await sha256(statement)).join()) return null;
-    const context = await schedule(p256, await key.decapsulate(r.bytes16()), aes256gcm, concat(label('open'), zero, header));
+    const context = await setupRecipient(p256, aes256gcm, key, r.bytes16(), concat(label('open'), zero, header));
     const ephemeral = await context.open(r.bytes16());
     const id = crypto.getRandomValues(new Uint8Array(16));
-    const { enc, secret } = await p256.encapsulate(ephemeral);
-    const fresh = await schedule(p256, secret, exportOnly, concat(label('accept'), zero, await sha256(frame), id));
+    const { enc, context: fresh } = await setupSender(p256, exportOnly, ephemeral, concat(label('accept'), zero, await sha256(frame), id));
     const unconfirmed = concat(integer(kind.accept, 1), id, bytes16(enc));
     const keys = await derive(this.service, await context.export(`sotto ${this.service} 1 static`, 32),
       await fresh.export(`sotto ${this.service} 1 ephemeral`, 32), frame, unconfirmed);
