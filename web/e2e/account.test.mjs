@@ -1,18 +1,26 @@
 // Accounts and keys in real browsers: Chromium speaks the hybrid suite to the services, Firefox P-256.
 import assert from 'node:assert/strict'
-import { request } from 'node:http'
+import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, link, Server, until as soon } from './lab.mjs'
+import { chromium, firefox, link, pictures, Server, until as soon } from './lab.mjs'
+import { selected } from './suites.mjs'
 
 // Passwords are work on purpose, and two services start beside the appliance.
 const until = (what, f) => soon(what, f, 120_000)
-const server = new Server()
+// A blank page of another origin, for the SDK.
+const site = createServer((_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<!doctype html>')).listen(0, '127.0.0.1').unref()
+await once(site, 'listening')
+const siteOrigin = `http://localhost:${site.address().port}`
+const server = new Server(`[server]\nembedders = ["${siteOrigin}"]\n`)
 let cr
 let ff
 let alice // Chromium, the first account
 let bob // Firefox
 let resource
+let room
 const password = 'seven quiet geese at noon'
 const invitations = {}
 
@@ -190,8 +198,90 @@ test('a meeting is joined under the name of the account, and by a guest with the
   await until('the preview', async () => (await alice.state()).screen === 'preview')
   await alice.do(() => document.querySelector('[data-action=join]').click())
   await until('Alice is in', async () => (await alice.state()).media === 'connected')
-  const room = new URL(alice.page.url()).pathname.split('/').pop()
+  room = new URL(alice.page.url()).pathname.split('/').pop()
   const guest = await cr.person('Guest', link(server, room, 'Guest'), { tone: 784, hue: 30 })
   await until('both are in', async () => (await alice.names()).length === 2)
   await until('the guest knows both', async () => (await guest.names()).join() === 'Alice Moreau,Guest')
+  await guest.do(() => window.sotto.leave())
+  await guest.close()
+})
+
+const small = { tone: 784, hue: 30, width: 320, height: 180 }
+/** Waits until the elements that match a selector have these texts and badges, in any order. */
+const badges = (p, selector, name, want) => until(`${p.name} shows ${want} in ${selector}`, async () => !assert.deepEqual(
+  await p.do(([all, one]) => [...document.querySelectorAll(all)].map((e) => `${e.querySelector(one).textContent}: ${e.querySelector('.identity').dataset.identity}`).sort(), [selector, name]),
+  want))
+const tileBadges = (p, want) => badges(p, '.tile[data-participant]', '.plate-name', want)
+async function shot(p, name) {
+  if (selected('gate')) return
+  mkdirSync(pictures, { recursive: true })
+  await p.page.screenshot({ path: join(pictures, name), animations: 'disabled' })
+}
+
+test('account holders are verified, and a guest who takes the name of one is not', { timeout: 300_000 }, async () => {
+  await alice.do(() => window.sotto.panel('people'))
+  const invite = new URL(await alice.do(() => new Promise((resolve) => {
+    navigator.clipboard.writeText = async (text) => resolve(text)
+    document.querySelector('[data-action=invite]').click()
+  })))
+  assert.match(invite.hash, /^#id=[\w-]{22}$/)
+  // The server also tells this guest a false name for Bob.
+  const renameBob = (page) => page.routeWebSocket(/\/ws$/, (ws) => ws.connectToServer().onMessage((m) => ws.send(m.replaceAll('Bob Berg', 'The Director'))))
+  const guest = await cr.person('Guest', link(server, room, 'Alice Moreau', invite.hash), { ...small, prepare: renameBob })
+  await bob.page.goto(link(server, room, ''))
+  await tileBadges(guest, ['Alice Moreau (you): guest', 'Alice Moreau: verified', 'Bob Berg: verified'])
+  await tileBadges(bob, ['Alice Moreau: guest', 'Alice Moreau: verified', 'Bob Berg (you): verified'])
+  const aliceId = await alice.do(() => window.sotto.state.me)
+  assert.equal(await guest.page.getAttribute(`.tile[data-participant="${aliceId}"] .identity`, 'aria-label'), 'Verified by localhost as Alice Moreau (alice@localhost).')
+  assert.equal(await guest.page.textContent('.tile:has-text("Bob Berg") .identity'), 'Display name: The Director')
+
+  await guest.do(() => window.sotto.panel('people'))
+  await badges(guest, '.people > li', '.person-name', ['Alice Moreau (you): guest', 'Alice Moreau: verified', 'Bob Berg: verified'])
+  assert.match(await guest.page.textContent('.people > li:has-text("Bob Berg")'), /bob@localhost.*Display name: The Director/)
+  await shot(guest, 'identity.png')
+  await guest.page.click('[data-action=encryption]')
+  await badges(guest, '.key-holders li', 'bdi', ['Alice Moreau: guest', 'Alice Moreau: verified', 'Bob Berg: verified'])
+  assert.match(await guest.page.textContent('.identity-service'), new RegExp(`your invite link names.*${invite.hash.slice(4)}`))
+  await shot(guest, 'identity-dialog.png')
+  await guest.do(() => window.sotto.leave())
+  await guest.close()
+  await bob.do(() => window.sotto.leave())
+})
+
+test('nobody is verified by another identity service than the link names', { timeout: 300_000 }, async () => {
+  const guest = await cr.person('Guest', link(server, room, 'Guest', `#id=${'A'.repeat(22)}`), small)
+  await tileBadges(guest, ['Alice Moreau: unverified', 'Guest (you): guest'])
+  await guest.page.click('[data-action=encryption]')
+  assert.match(await guest.page.textContent('.identity-service'), /is not the one that your invite link/)
+  await guest.do(() => window.sotto.leave())
+  await guest.close()
+})
+
+test('the SDK verifies members from another origin', { timeout: 300_000 }, async () => {
+  const token = await alice.do(async (id) => {
+    const response = await fetch(`/api/v1/meetings/${id}/token`, { method: 'POST', body: '{"name":"App"}', headers: { 'content-type': 'application/json' } })
+    return (await response.json()).token
+  }, room)
+  const identityFingerprint = await alice.do(() => window.sotto.account.state.fingerprint)
+  const app = await cr.person('App', siteOrigin, small)
+  await app.do(async (options) => {
+    const { join: joinMeeting } = await import(`${options.server}/sdk/v1/sotto.js`)
+    window.meeting = await joinMeeting(options)
+  }, { server: server.url, token, name: 'App', identityFingerprint })
+  await until('the SDK has verified Alice', async () => !assert.deepEqual(
+    await app.do(() => [window.meeting.encryption.identityService, window.meeting.encryption.members.map((m) => m.identity ?? null)]),
+    [
+      { domain: 'localhost', fingerprint: identityFingerprint, basis: 'fingerprint' },
+      [{ state: 'verified', name: 'Alice Moreau', email: 'alice@localhost', organization: 'localhost' }, null],
+    ]))
+  await app.close()
+})
+
+test('no badge is shown without end-to-end encryption', { timeout: 300_000 }, async () => {
+  const ownBadge = () => alice.do(() => document.querySelector('.tile.self .identity').checkVisibility())
+  assert.equal(await ownBadge(), true)
+  await alice.page.click('[data-action=encryption]')
+  await alice.page.selectOption('#encryption-policy', 'off')
+  await alice.page.click('[data-action=apply-policy]')
+  await until('the badge is hidden', async () => !await ownBadge())
 })

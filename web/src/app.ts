@@ -4,6 +4,7 @@
 
 import { Account } from './account/account';
 import type { AccountState } from './account/agent';
+import { PageIdentity } from './account/pageidentity';
 import { authorizeBy, failureOf, roomCode } from './api';
 import { AudioSinks, warningHz } from './audio';
 import { encryptionAnnouncer } from './e2ee/announce';
@@ -19,7 +20,7 @@ import type { Devices } from './media';
 import { Meetings } from './meetings';
 import { Publishing } from './publishing';
 import { Room } from './room';
-import { fragmentOf, parseRoute } from './route';
+import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from './route';
 import type { Options } from './route';
 import { scalabilityOf } from './scalability';
 import { hostTokens, offerHost, preference, remember, rememberLook, rememberedLook, rememberedPin } from './settings';
@@ -39,6 +40,7 @@ export class App {
   readonly store: Store<State, Action>;
   readonly media: LocalMedia;
   readonly room: Room;
+  readonly identity: PageIdentity;
   readonly account = new Account();
   readonly meetings: Meetings;
   private readonly publishing: Publishing;
@@ -67,7 +69,8 @@ export class App {
       refused: (failure) => this.problem(failure.code),
     });
     this.sinks = new AudioSinks(soundHolder, (blocked) => this.store.dispatch({ type: 'sound', blocked }));
-    this.room = new Room(this.store, this.publishing, this.sinks, entry, {
+    this.identity = new PageIdentity(this.account, () => !entry.foreignToken?.());
+    this.room = new Room(this.store, this.publishing, this.sinks, { ...entry, identity: this.identity }, {
       came: (name) => this.notice(t('notice.joined', { name })),
       went: (name, removed) => this.notice(t(removed ? 'notice.removed' : 'notice.left', { name })),
       wrote: (name, text) => this.notice(t('notice.chat', { name, text: text.length > 120 ? `${text.slice(0, 119)}…` : text }), 'chat'),
@@ -143,7 +146,7 @@ export class App {
     const { host, when, pin } = parseRoute(new URL(location.href));
     if (host) {
       offerHost(room, host);
-      history.replaceState(null, '', location.pathname + location.search + fragmentOf(pin)); // it is no link to pass on
+      history.replaceState(null, '', withFingerprint(location.pathname + location.search + fragmentOf(pin), fingerprintOfLink(location.hash))); // it is no link to pass on
     }
     this.store.dispatch({ type: 'preview', room, when, pin: strongest(pin, rememberedPin(room)) });
     if (hostTokens(room).length > 0) {
@@ -414,8 +417,8 @@ export class App {
   }
 
   /** Goes to a meeting: first to the page before it. */
-  async go(room: string, pin: Pin = ''): Promise<void> {
-    history.pushState(null, '', `/m/${room}${fragmentOf(pin)}`);
+  async go(room: string, pin: Pin = '', fingerprint = ''): Promise<void> {
+    history.pushState(null, '', withFingerprint(`/m/${room}${fragmentOf(pin)}`, fingerprint));
     await this.open();
   }
 

@@ -34,7 +34,12 @@ export class Surroundings {
   /** With the tokens of the page around, if it has some, else by the link. */
   entry(): Entry {
     const page = pageEntry();
-    return { ...page, client: 'frame/1', token: async (room, name) => (await this.token()) ?? page.token(room, name) };
+    let supplied: string | null = null;
+    const token = async (room: string, name: string) => {
+      supplied = await this.token();
+      return supplied ?? page.token(room, name);
+    };
+    return { ...page, client: 'frame/1', token, foreignToken: () => supplied !== null };
   }
 
   /** Tells the page around how it goes, and does what it wants. */

@@ -5,7 +5,7 @@
 import { failureOf, findRoom, openMeeting, roomCode, watchToken } from './api';
 import type { App } from './app';
 import { period, t, zone } from './i18n';
-import { calendarOf, codeOf, hostLinkOf, linkOf, pinOfLink, roomOf, watchLinkOf } from './route';
+import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, watchLinkOf, withFingerprint } from './route';
 import { hostToken, rememberHost, rememberPlan, rememberedPin } from './settings';
 import type { Plan } from './state';
 import { trace } from './trace';
@@ -50,24 +50,24 @@ export class Meetings {
       return true;
     }
     const room = roomOf(input);
-    if (room) void this.app.go(room, pinOfLink(input));
+    if (room) void this.app.go(room, pinOfLink(input), fingerprintOfLink(input));
     return room !== '';
   }
 
   async copyLink(): Promise<void> {
     const { room, when, encryption } = this.app.state;
-    await this.app.copy(linkOf(room, when, encryption.pin), t('notice.copied'));
+    await this.app.copy(this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
   }
 
   /** All that others need to come to a scheduled meeting, in words. */
   async copyInvitation({ room, title, code, ...when }: Plan): Promise<void> {
-    const text = t('plan.invitation', { title, when: period(when), zone: zone(when.at), link: linkOf(room, when, rememberedPin(room)) });
+    const text = t('plan.invitation', { title, when: period(when), zone: zone(when.at), link: this.addFingerprint(linkOf(room, when, rememberedPin(room))) });
     await this.app.copy(code ? `${text}\n${t('plan.invitation.code', { code, host: location.host })}` : text, t('plan.copied'));
   }
 
   /** A link that makes others hosts. */
   async copyHostLink(room = this.app.state.room): Promise<void> {
-    await this.app.copy(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room)), t('notice.copied.host'));
+    await this.app.copy(this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
   }
 
   /** The link to the broadcast, for viewers without a seat. */
@@ -107,5 +107,9 @@ export class Meetings {
 
   private free(): void {
     this.app.store.dispatch({ type: 'busy', busy: '' });
+  }
+
+  private addFingerprint(link: string): string {
+    return withFingerprint(link, this.app.identity.fingerprint);
   }
 }

@@ -4,6 +4,7 @@
 
 import { Failure, failureOf } from './api';
 import type { AudioSinks } from './audio';
+import type { IdentityProvider } from './e2ee/identities';
 import { EncryptionSession } from './e2ee/session';
 import type { Capability } from './e2ee/session';
 import { isWeaker, pinOfPolicy, withoutEncryption } from './e2ee/status';
@@ -56,7 +57,7 @@ export class Room {
   private readonly store: Store<State, Action>;
   private readonly publishing: Publishing;
   private readonly sinks: AudioSinks;
-  private readonly entry: Entry;
+  private readonly entry: Entry & { readonly identity: IdentityProvider };
   private readonly hooks: RoomHooks;
 
   private signaling: Signaling | null = null;
@@ -70,7 +71,7 @@ export class Room {
   private inVain = 0; // seats since there was sound and picture
   private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
 
-  constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: Entry, hooks: RoomHooks) {
+  constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: Room['entry'], hooks: RoomHooks) {
     this.store = store;
     this.publishing = publishing;
     this.sinks = sinks;
@@ -294,6 +295,7 @@ export class Room {
   private encrypt(signaling: Signaling, capability: Capability, reply: JoinOK): EncryptionSession {
     return new EncryptionSession(capability, this.store, reply, {
       request: (type, fields) => signaling.request(type, fields),
+      identity: this.entry.identity,
       started: () => this.subscribe(),
       failed: (reason) => {
         trace('e2ee session failed', reason);

@@ -82,6 +82,16 @@ export function fragmentOf(pin: Pin, separator = '#'): string {
   return pin ? `${separator}e2ee=${pin}` : '';
 }
 
+/** The fingerprint of the identity service that a link, or its fragment, names; empty if none. */
+export function fingerprintOfLink(link: string): string {
+  return /#(?:.*&)?id=([\w.-]+)/.exec(link)?.[1] ?? '';
+}
+
+/** Names the identity service in a link's fragment, where the server cannot change it. */
+export function withFingerprint(link: string, fingerprint: string): string {
+  return fingerprint ? `${link}${link.includes('#') ? '&' : '#'}id=${fingerprint}` : link;
+}
+
 export function linkOf(room: string, when: When | null = null, pin: Pin = ''): string {
   return `${location.origin}/m/${room}${when ? `?${queryOf(when)}` : ''}${fragmentOf(pin)}`;
 }

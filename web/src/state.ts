@@ -2,7 +2,7 @@
 // browser, no network, so that every change can be tested. Only the reducer
 // makes new states; the screens in ui/ read them.
 
-import { initialEncryption, updateEncryption } from './e2ee/status';
+import { displayName, initialEncryption, memberOf, updateEncryption } from './e2ee/status';
 import type { EncryptionStatus, EncryptionUpdate, Pin } from './e2ee/status';
 import type { Text } from './i18n';
 import type { Devices, MediaProblem } from './media';
@@ -491,7 +491,7 @@ export function tiles(s: State): Tile[] {
     const camera = by('camera');
     const screen = by('screen');
     const microphone = by('microphone');
-    const base = { participant: p.id, name: p.name, self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand };
+    const base = { participant: p.id, name: displayName(memberOf(s.encryption, p.id), p.name), self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand };
     if (screen && !screen.muted && !self) {
       screens.push({
         ...base, key: `${p.id}/screen`, kind: 'screen', mid: slotOf(screen.id), video: screen.id, muted: false, speaking: false, spoke: false,

@@ -114,11 +114,18 @@ var u = {
 	epoch: 0,
 	code: "",
 	members: [],
+	identityService: null,
 	paused: !1,
 	log: [],
 	alarms: []
 };
-function d(e, t) {
+function d({ mode: e, members: t }, n) {
+	return e === "encrypted" ? t.find((e) => e.participant === n) : void 0;
+}
+function f(e, t) {
+	return e?.identity?.state === "verified" ? e.identity.name : t;
+}
+function p(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
@@ -134,7 +141,7 @@ function d(e, t) {
 		alarms: [...e.alarms, n].slice(-8)
 	};
 }
-function f(e) {
+function m(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -145,27 +152,27 @@ function f(e) {
 	} };
 }
 // src/state.ts
-var p = {
+var h = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, m = {
+}, g = {
 	active: !1,
 	since: 0,
 	by: ""
-}, h = {
+}, _ = {
 	lobby: !1,
 	locked: !1
-}, g = {
+}, ee = {
 	rooms: [],
 	endsAt: 0
-}, _ = {
+}, te = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
 };
-function v(e, t, n = _) {
+function ne(e, t, n = te) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -191,21 +198,21 @@ function v(e, t, n = _) {
 		speaker: "",
 		spoke: "",
 		encryption: u,
-		recording: m,
+		recording: g,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: h,
+		door: _,
 		knocks: [],
 		own: {
-			microphone: p,
-			camera: p,
-			screen: p
+			microphone: h,
+			camera: h,
+			screen: h
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
-		breakouts: g,
+		breakouts: ee,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -227,22 +234,22 @@ function v(e, t, n = _) {
 		language: t
 	};
 }
-function ee(e, t) {
+function re(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...v(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...v(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			when: t.when ?? null,
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: p
+				screen: h
 			},
 			encryption: {
 				...u,
@@ -254,7 +261,7 @@ function ee(e, t) {
 			code: t.code
 		};
 		case "account": return {
-			...v(e.name, e.language),
+			...ne(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -285,7 +292,7 @@ function ee(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...v(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -293,7 +300,7 @@ function ee(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: p
+				screen: h
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
@@ -315,10 +322,10 @@ function ee(e, t) {
 				}
 			}
 		};
-		case "joined": return te(e, t.reply);
-		case "event": return ne(e, t.event);
+		case "joined": return ie(e, t.reply);
+		case "event": return ae(e, t.event);
 		case "encryption": {
-			let n = d(e.encryption, t.update);
+			let n = p(e.encryption, t.update);
 			return n === e.encryption ? e : {
 				...e,
 				encryption: n
@@ -373,7 +380,7 @@ function ee(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: ie(e.chat, t.lines)
+			chat: se(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -417,7 +424,7 @@ function ee(e, t) {
 		};
 	}
 }
-function te(e, t) {
+function ie(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -448,12 +455,12 @@ function te(e, t) {
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? m,
+		recording: t.recording ?? g,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? h,
+		door: t.door ?? _,
 		knocks: t.knocks ?? [],
-		breakouts: t.breakouts ?? g,
+		breakouts: t.breakouts ?? ee,
 		breakout: "",
 		reactions: [],
 		captions: [],
@@ -466,9 +473,9 @@ function te(e, t) {
 		}
 	};
 }
-function ne(e, t) {
+function ae(e, t) {
 	switch (t.type) {
-		case "joined": return oe({
+		case "joined": return le({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.participant, !0);
@@ -477,7 +484,7 @@ function ne(e, t) {
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		};
 		case "left": return {
-			...oe(e, e.people.find((e) => e.id === t.participant), !1),
+			...le(e, e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -488,20 +495,20 @@ function ne(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return se(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
+		case "trackAdded": return ue(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
 		case "trackRemoved": return {
-			...se(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...ue(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return se(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return se(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -540,7 +547,7 @@ function ne(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = ie(e.chat, [r]);
+			let { type: n, ...r } = t, i = se(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -563,7 +570,7 @@ function ne(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? re(e) : e,
+				...e.editing === t.id ? oe(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -584,7 +591,7 @@ function ne(e, t) {
 			breakouts: t.breakouts
 		};
 		case "moved": return {
-			...re(e),
+			...oe(e),
 			breakout: t.room,
 			people: t.roster,
 			speaker: "",
@@ -613,18 +620,18 @@ function ne(e, t) {
 		default: return e;
 	}
 }
-function re(e) {
+function oe(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function ie(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ae(e.id) - ae(t.id)).slice(-500);
+function se(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ce(e.id) - ce(t.id)).slice(-500);
 }
-var ae = (e) => Number(e.slice(1));
-function oe(e, t, n) {
+var ce = (e) => Number(e.slice(1));
+function le(e, t, n) {
 	if (!t || t.broadcast) return e;
 	let r = {
 		id: t.id,
@@ -637,7 +644,7 @@ function oe(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function se(e, t, n) {
+function ue(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -646,22 +653,22 @@ function se(e, t, n) {
 		} : e)
 	};
 }
-function ce(e) {
+function de(e) {
 	return e.people.filter((e) => !e.broadcast);
 }
-function le(e) {
+function fe(e) {
 	return e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id));
 }
-function ue(e, ...t) {
+function pe(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function de(e) {
+function me(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of ce(e)) {
+	for (let i of de(e)) {
 		let a = i.id === e.me, o = (e) => i.tracks.find((t) => t.source === e), s = o("camera"), c = o("screen"), l = o("microphone"), u = {
 			participant: i.id,
-			name: i.name,
+			name: f(d(e.encryption, i.id), i.name),
 			self: a,
 			host: i.role === "host",
 			connected: i.connected || a,
@@ -678,51 +685,51 @@ function de(e) {
 			spoke: !1,
 			pinned: e.pinned === `${i.id}/screen`,
 			spotlight: !1,
-			quality: ue(e, c)
+			quality: pe(e, c)
 		});
-		let d = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, f = a ? !e.own.microphone.on : l?.muted ?? !0, p = {
+		let p = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, m = a ? !e.own.microphone.on : l?.muted ?? !0, h = {
 			...u,
 			key: i.id,
 			kind: "person",
-			mid: d && !a ? t(s?.id ?? "") : "",
-			video: d ? s?.id || "own" : "",
-			muted: f,
-			speaking: !f && e.speaker === i.id,
+			mid: p && !a ? t(s?.id ?? "") : "",
+			video: p ? s?.id || "own" : "",
+			muted: m,
+			speaking: !m && e.speaker === i.id,
 			spoke: e.spoke === i.id,
 			pinned: !a && e.pinned === i.id,
 			spotlight: i.spotlight ?? !1,
-			quality: ue(e, l, s)
+			quality: pe(e, l, s)
 		};
-		a ? r.unshift(p) : r.push(p);
+		a ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/settings.ts
-var fe = "sotto.";
-function pe(e) {
+var he = "sotto.";
+function ge(e) {
 	try {
-		return localStorage.getItem(fe + e);
+		return localStorage.getItem(he + e);
 	} catch {
 		return null;
 	}
 }
-function me(e, t) {
+function _e(e, t) {
 	try {
-		t === "" ? localStorage.removeItem(fe + e) : localStorage.setItem(fe + e, t);
+		t === "" ? localStorage.removeItem(he + e) : localStorage.setItem(he + e, t);
 	} catch {}
 }
-function he(e) {
-	return pe(e) ?? "";
+function ve(e) {
+	return ge(e) ?? "";
 }
-function ge(e, t) {
-	me(e, t);
+function ye(e, t) {
+	_e(e, t);
 }
 // src/audio.ts
-var _e = [
+var be = [
 	523.25,
 	659.25,
 	783.99
-], ve = 1400, ye = class {
+], xe = 1400, Se = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	blocked;
@@ -748,14 +755,14 @@ var _e = [
 	route(e = !0) {
 		for (let t of this.sinks.values()) this.choose(t, e);
 	}
-	async chime(e = _e) {
+	async chime(e = be) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = t.currentTime + .05;
 		e.forEach((e, i) => {
 			let a = t.createOscillator(), o = t.createGain(), s = r + i * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
 		});
 		let i = document.createElement("audio");
-		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, ve)), i.srcObject = null, await t.close();
+		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, xe)), i.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
@@ -767,27 +774,27 @@ var _e = [
 		});
 	}
 	choose(e, t = !0) {
-		let n = t ? he("speaker") : "";
+		let n = t ? ve("speaker") : "";
 		"setSinkId" in e && (n || e.sinkId) && e.setSinkId(n).catch(() => void 0);
 	}
 };
 // src/entry.ts
-function be(e) {
+function Ce(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/trace.ts
-var xe = 400, Se = [];
-function y(e, t) {
-	Se.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Se.length > xe && Se.splice(0, Se.length - xe);
+var we = 400, Te = [];
+function v(e, t) {
+	Te.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Te.length > we && Te.splice(0, Te.length - we);
 }
 // src/media.ts
-var Ce = class extends Error {
+var Ee = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, we = class {
+}, De = class {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
@@ -803,7 +810,7 @@ var Ce = class extends Error {
 		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
 	}
 	async open(e) {
-		let t = this.begin(e), n = he(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
+		let t = this.begin(e), n = ve(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
 			...r,
 			echoCancellation: !0,
 			noiseSuppression: !0,
@@ -813,23 +820,23 @@ var Ce = class extends Error {
 			width: { ideal: 1280 },
 			height: { ideal: 720 },
 			frameRate: { ideal: 30 }
-		} }, a = (await De(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
-		if (!a) throw new Ce("missing", e);
-		let o = e === "camera" && Ee() ? await this.blur(a, t) : {
+		} }, a = (await Ae(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
+		if (!a) throw new Ee("missing", e);
+		let o = e === "camera" && ke() ? await this.blur(a, t) : {
 			track: a,
 			device: a
 		};
 		e === "camera" && (o.track.contentHint = "motion"), this.keep(e, o, t);
 	}
 	async openScreen() {
-		let e = this.begin("screen"), t = await De(() => navigator.mediaDevices.getDisplayMedia({
+		let e = this.begin("screen"), t = await Ae(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
 			} },
 			audio: { restrictOwnAudio: !0 }
 		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Ce("missing", "screen");
+		if (!n) throw new Ee("missing", "screen");
 		n.contentHint = "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -840,7 +847,7 @@ var Ce = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && Te(t);
+		this.opened.delete(e), t && Oe(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -855,10 +862,10 @@ var Ce = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Te(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Oe(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		y("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		v("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.ended(e));
 		};
 	}
@@ -877,26 +884,26 @@ var Ce = class extends Error {
 		try {
 			return await Promise.race([r, i]);
 		} catch (t) {
-			throw e.stop(), new Ce("blur", t);
+			throw e.stop(), new Ee("blur", t);
 		}
 	}
 };
-function Te({ track: e, device: t, stop: n }) {
+function Oe({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Ee() {
-	return he("blur") === "on";
+function ke() {
+	return ve("blur") === "on";
 }
-async function De(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ce("insecure", "no secure context");
+async function Ae(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ee("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e instanceof DOMException ? e.name : "";
-		throw y("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ce("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ce("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ce("missing", e) : new Ce("busy", e);
+		throw v("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ee("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ee("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ee("missing", e) : new Ee("busy", e);
 	}
 }
-async function Oe() {
+async function je() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -913,7 +920,7 @@ async function Oe() {
 	return e;
 }
 // src/publishing.ts
-var ke = class {
+var Me = class {
 	store;
 	media;
 	failed;
@@ -1012,7 +1019,7 @@ var ke = class {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => y("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => v("unpublish", a(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -1048,7 +1055,7 @@ var ke = class {
 		try {
 			return await (e === "screen" ? this.media.openScreen() : this.media.open(e)), this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Ce ? t.problem : "busy";
+			let n = t instanceof Ee ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -1071,44 +1078,50 @@ var ke = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => y(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => v(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Ae = new TextEncoder();
-function je(e) {
-	return Ae.encode(e);
+}, Ne = new TextEncoder();
+function y(e) {
+	return Ne.encode(e);
 }
-function Me(...e) {
+function b(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function Ne(e, t) {
+function x(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Pe(e, t) {
+function Pe(e) {
+	return b(x(e.length, 2), e);
+}
+function Fe(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function Fe(e) {
+function S(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function Ie(e) {
+function C(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw Re();
+		throw w();
 	}
 }
-function Le(e) {
+function Ie(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-var Re = () => new i("sealed", "malformed message"), ze = class {
+async function Le(e) {
+	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
+}
+var w = () => new i("sealed", "malformed message"), Re = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1118,31 +1131,31 @@ var Re = () => new i("sealed", "malformed message"), ze = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw Re();
+		if (e > this.left) throw w();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw Re();
+		if (!Number.isSafeInteger(t)) throw w();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw Re();
+		if (this.left > 0) throw w();
 	}
-}, Be = je("sotto1"), Ve = {
+}, ze = y("sotto1"), Be = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, He = 4096, Ue = 64;
-function We({ room: e, pin: t, epochOffset: n }) {
-	return Me(Be, Ne(Ve[t], 1), Ne(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), je(e));
+}, Ve = 4096, He = 64;
+function Ue({ room: e, pin: t, epochOffset: n }) {
+	return b(ze, x(Be[t], 1), x(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), y(e));
 }
-function Ge(e) {
-	let t = new ze(e), n = t.take(Be.length), r = t.integer(1), i = Object.keys(Ve).find((e) => Ve[e] === r);
-	if (!Pe(n, Be) || i === void 0) throw Error("e2ee: unknown kind of group");
+function We(e) {
+	let t = new Re(e), n = t.take(ze.length), r = t.integer(1), i = Object.keys(Be).find((e) => Be[e] === r);
+	if (!Fe(n, ze) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1150,41 +1163,46 @@ function Ge(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Ke(e) {
+function Ge(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function qe(e) {
+function Ke(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Je = (e) => [...qe(e).replace(/[\n\t]/g, " ")].slice(0, Ue).join("");
-function Ye({ participant: e, name: t }) {
-	return je(JSON.stringify({
+var qe = (e) => [...Ke(e).replace(/[\n\t]/g, " ")].slice(0, He).join("");
+function Je({ participant: e, name: t }, n = null) {
+	let r = y(JSON.stringify({
+		participant: e,
+		name: t,
+		...n && { identity: n }
+	}));
+	return n && r.length > Ve ? Je({
 		participant: e,
 		name: t
-	}));
+	}) : r;
 }
-function Xe(e) {
-	if (e.length > He) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Ke(e);
+function Ye(e) {
+	if (e.length > Ve) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Ge(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Je(n)
+		name: qe(n)
 	};
 }
-function Ze(e) {
-	let t = new ze(e);
+function Xe(e) {
+	let t = new Re(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var b = class extends Error {
+var Ze = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Qe = class extends b {}, $e = class extends b {}, et = class extends b {}, tt = class extends b {}, nt = class extends b {}, rt = class extends b {}, it = class extends b {}, at = class extends b {}, ot = class extends b {}, st = class extends b {}, ct = class extends b {}, lt = ut(globalThis, {});
+}, Qe = class extends Ze {}, $e = class extends Ze {}, et = class extends Ze {}, tt = class extends Ze {}, nt = class extends Ze {}, rt = class extends Ze {}, it = class extends Ze {}, at = class extends Ze {}, ot = class extends Ze {}, st = class extends Ze {}, ct = class extends Ze {}, lt = ut(globalThis, {});
 function ut(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
@@ -1257,7 +1275,7 @@ var ft = class {
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, x = /* @__PURE__ */ new Uint8Array(), gt = /* @__PURE__ */ new Uint8Array([
+}, T = /* @__PURE__ */ new Uint8Array(), gt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
@@ -1300,9 +1318,9 @@ var St = /* @__PURE__ */ new Uint8Array([
 	49
 ]);
 function Ct(e) {
-	return new Uint8Array(S(e));
+	return new Uint8Array(E(e));
 }
-function S(e) {
+function E(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
 var wt = class extends ft {
@@ -1321,7 +1339,7 @@ var wt = class extends ft {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: x
+			value: T
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1349,7 +1367,7 @@ var wt = class extends ft {
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : S(e), r = S(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : E(e), r = E(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1359,7 +1377,7 @@ var wt = class extends ft {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = S(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = x, s = Ct(t);
+		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Ct(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1370,12 +1388,12 @@ var wt = class extends ft {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = S(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = E(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: S(e),
-			info: S(n)
+			salt: E(e),
+			info: E(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1385,7 +1403,7 @@ var wt = class extends ft {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === x) throw Error("Not initialized. Call init()");
+		if (this._suiteId === T) throw Error("Not initialized. Call init()");
 	}
 }, Tt = class extends wt {
 	constructor() {
@@ -1477,13 +1495,13 @@ var wt = class extends ft {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(S(e));
+		return await this._prim.deserializePublicKey(E(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(S(e));
+		return await this._prim.deserializePrivateKey(E(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1492,17 +1510,17 @@ var wt = class extends ft {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = S(e);
+		let t = E(e);
 		if (t.byteLength > 8192) throw new Qe("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
 		t = e.ekm === void 0 ? await this.generateKeyPair() : _t(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = x, a = x, o = x;
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = x;
+			let s = T;
 			if (e.senderKey !== void 0) {
 				let t = _t(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
 				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = yt(a, o), a.fill(0), o.fill(0);
@@ -1521,10 +1539,10 @@ var wt = class extends ft {
 		}
 	}
 	async decap(e) {
-		let t = S(e.enc), n = await this._prim.deserializePublicKey(t), r = _t(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = _t(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = x, s = x, c = x;
+		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = _t(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = _t(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = x;
+			let i = T;
 			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = yt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
 			let l = yt(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
@@ -1538,7 +1556,7 @@ var wt = class extends ft {
 		let n = this._kdf.buildLabeledIkm(Et, e);
 		try {
 			let e = this._kdf.buildLabeledInfo(Dt, t, this.secretSize);
-			return await this._kdf.extractAndExpand(x, n, e, this.secretSize);
+			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
@@ -1551,7 +1569,316 @@ var wt = class extends ft {
 	112,
 	114,
 	107
-]), jt = /* @__PURE__ */ new Uint8Array([115, 107]), Mt = ["encrypt", "decrypt"], Nt = class extends ft {
+]), jt = /* @__PURE__ */ new Uint8Array([115, 107]), Mt = /* @__PURE__ */ new Uint8Array([
+	99,
+	97,
+	110,
+	100,
+	105,
+	100,
+	97,
+	116,
+	101
+]), Nt = {
+	namedCurve: "P-256",
+	size: 32,
+	bitmask: 255,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		65,
+		2,
+		1,
+		0,
+		48,
+		19,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		8,
+		42,
+		134,
+		72,
+		206,
+		61,
+		3,
+		1,
+		7,
+		4,
+		39,
+		48,
+		37,
+		2,
+		1,
+		1,
+		4,
+		32
+	]),
+	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
+}, Pt = {
+	namedCurve: "P-384",
+	size: 48,
+	bitmask: 255,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		78,
+		2,
+		1,
+		0,
+		48,
+		16,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		5,
+		43,
+		129,
+		4,
+		0,
+		34,
+		4,
+		55,
+		48,
+		53,
+		2,
+		1,
+		1,
+		4,
+		48
+	]),
+	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
+}, Ft = {
+	namedCurve: "P-521",
+	size: 66,
+	bitmask: 1,
+	pkcs8AlgId: /* @__PURE__ */ new Uint8Array([
+		48,
+		96,
+		2,
+		1,
+		0,
+		48,
+		16,
+		6,
+		7,
+		42,
+		134,
+		72,
+		206,
+		61,
+		2,
+		1,
+		6,
+		5,
+		43,
+		129,
+		4,
+		0,
+		35,
+		4,
+		73,
+		48,
+		71,
+		2,
+		1,
+		1,
+		4,
+		66
+	]),
+	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
+};
+function It(e, t) {
+	let n = new Uint8Array(t), r = e;
+	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
+	if (r !== 0n) throw Error("Invalid coordinate length");
+	return n;
+}
+function Lt(e, t) {
+	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
+	return !1;
+}
+function Rt(e) {
+	let t = 0;
+	for (let n = 0; n < e.length; n++) t |= e[n];
+	return t === 0;
+}
+var zt = class extends ft {
+	constructor(e, t) {
+		super(), Object.defineProperty(this, "_hkdf", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_curve", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_alg", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nPk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), Object.defineProperty(this, "_nSk", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), this._hkdf = t, this._curve = e, this._alg = {
+			name: "ECDH",
+			namedCurve: e.namedCurve
+		}, this._nPk = 1 + e.size * 2, this._nSk = e.size;
+	}
+	async serializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._api.exportKey("raw", e);
+		} catch (e) {
+			throw new $e(e);
+		}
+	}
+	async deserializePublicKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(E(e), !0);
+		} catch (e) {
+			throw new et(e);
+		}
+	}
+	async serializePrivateKey(e) {
+		await this._setup();
+		try {
+			let t = await this._api.exportKey("jwk", e);
+			if (!("d" in t)) throw Error("Not private key");
+			return bt(t.d).buffer;
+		} catch (e) {
+			throw new $e(e);
+		}
+	}
+	async deserializePrivateKey(e) {
+		await this._setup();
+		try {
+			return await this._importRawKey(E(e), !1);
+		} catch (e) {
+			throw new et(e);
+		}
+	}
+	async importKey(e, t, n) {
+		await this._setup();
+		try {
+			if (e === "raw") return await this._importRawKey(t, n);
+			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
+			return await this._importJWK(t, n);
+		} catch (e) {
+			throw new et(e);
+		}
+	}
+	async generateKeyPair() {
+		await this._setup();
+		try {
+			return await this._api.generateKey(this._alg, !0, kt);
+		} catch (e) {
+			throw new ct(e);
+		}
+	}
+	async deriveKeyPair(e) {
+		await this._setup();
+		try {
+			let t = E(e), n = await this._hkdf.labeledExtract(T, At, new Uint8Array(t)), r = It(this._curve.n, this._nSk), i;
+			for (let e = 0; i === void 0; e++) {
+				if (e > 255) throw Error("Faild to derive a key pair");
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Mt, vt(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Rt(t) && Lt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+			}
+			return {
+				privateKey: i,
+				publicKey: await this.derivePublicKey(i)
+			};
+		} catch (e) {
+			throw new st(e);
+		}
+	}
+	async derivePublicKey(e) {
+		await this._setup();
+		let t = this._api;
+		try {
+			let n;
+			try {
+				n = await t.exportKey("jwk", e);
+			} catch {
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, kt));
+			}
+			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
+		} catch (e) {
+			throw new et(e);
+		}
+	}
+	async dh(e, t) {
+		try {
+			return await this._setup(), await this._api.deriveBits({
+				name: "ECDH",
+				public: t
+			}, e, this._nSk * 8);
+		} catch (e) {
+			throw new $e(e);
+		}
+	}
+	async _importRawKey(e, t) {
+		if (t && e.byteLength !== this._nPk) throw Error("Invalid public key for the ciphersuite");
+		if (!t && e.byteLength !== this._nSk) throw Error("Invalid private key for the ciphersuite");
+		return t ? await this._api.importKey("raw", e, this._alg, !0, []) : await this._deserializePkcs8Key(new Uint8Array(e));
+	}
+	async _importJWK(e, t) {
+		if (e.crv === void 0 || e.crv !== this._alg.namedCurve) throw Error(`Invalid crv: ${e.crv}`);
+		if (t) {
+			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
+			return await this._api.importKey("jwk", e, this._alg, !0, []);
+		}
+		if (e.d === void 0) throw Error("Invalid key: `d` not found");
+		return await this._api.importKey("jwk", e, this._alg, !0, kt);
+	}
+	async _deserializePkcs8Key(e) {
+		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
+		n.set(t, 0), n.set(e, t.length);
+		try {
+			return await this._api.importKey("pkcs8", n, this._alg, !0, kt);
+		} finally {
+			n.fill(0);
+		}
+	}
+};
+// node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
+function Bt(e) {
+	switch (e) {
+		case mt.DhkemP256HkdfSha256: return Nt;
+		case mt.DhkemP384HkdfSha384: return Pt;
+		case mt.DhkemP521HkdfSha512: return Ft;
+		default: throw new ct(`Unsupported KEM ID for Ec: ${e}`);
+	}
+}
+var Vt = class extends zt {
+	constructor(e, t) {
+		super(Bt(e), t);
+	}
+}, Ht = ["encrypt", "decrypt"], Ut = class extends ft {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1563,25 +1890,25 @@ var wt = class extends ft {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = S(e);
+		}), this._rawKey = E(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: S(e),
-			additionalData: S(n)
+			iv: E(e),
+			additionalData: E(n)
 		};
-		return await this._api.encrypt(r, this._key, S(t));
+		return await this._api.encrypt(r, this._key, E(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: S(e),
-			additionalData: S(n)
+			iv: E(e),
+			additionalData: E(n)
 		};
-		return await this._api.decrypt(r, this._key, S(t));
+		return await this._api.decrypt(r, this._key, E(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1590,9 +1917,9 @@ var wt = class extends ft {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Mt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Ht);
 	}
-}, Pt = class {
+}, Wt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1617,21 +1944,72 @@ var wt = class extends ft {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Nt(e);
+		return new Ut(e);
+	}
+}, Gt = class extends Wt {
+	constructor() {
+		super(...arguments), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: ht.Aes256Gcm
+		}), Object.defineProperty(this, "keySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "nonceSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 12
+		}), Object.defineProperty(this, "tagSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 16
+		});
+	}
+}, Kt = class {
+	constructor() {
+		Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: ht.ExportOnly
+		}), Object.defineProperty(this, "keySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "nonceSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		}), Object.defineProperty(this, "tagSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 0
+		});
+	}
+	createEncryptionContext(e) {
+		throw new ct("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Ft() {
+function qt() {
 	return new Promise((e, t) => {
 		t(new ct("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var It = new Uint8Array([
+var Jt = new Uint8Array([
 	115,
 	101,
 	99
-]), Lt = class {
+]), Yt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1651,21 +2029,21 @@ var It = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Ft();
+		return await qt();
 	}
 	async open(e, t) {
-		return await Ft();
+		return await qt();
 	}
 	async export(e, t) {
-		let n = S(e);
+		let n = E(e);
 		if (n.byteLength > 8192) throw new Qe("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, It, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Jt, new Uint8Array(n), t);
 		} catch (e) {
 			throw new rt(e);
 		}
 	}
-}, Rt = class extends Lt {}, zt = class extends Lt {
+}, Xt = class extends Yt {}, Zt = class extends Yt {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -1674,7 +2052,7 @@ var It = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Bt = class extends Lt {
+}, Qt = class extends Yt {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -1718,46 +2096,46 @@ var It = new Uint8Array([
 		if (e.seq > 2 ** 53 - 1) throw new ot("Message limit reached");
 		e.seq += 1;
 	}
-}, Vt = function(e, t, n, r) {
+}, $t = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Ht = function(e, t, n, r, i) {
+}, en = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Ut, Wt = class {
+}, tn, nn = class {
 	constructor() {
-		Ut.set(this, Promise.resolve());
+		tn.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = Vt(this, Ut, "f");
-		return Ht(this, Ut, t, "f"), await n, e;
+		}), n = $t(this, tn, "f");
+		return en(this, tn, t, "f"), await n, e;
 	}
 };
-Ut = /* @__PURE__ */ new WeakMap();
+tn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var Gt = function(e, t, n, r) {
+var rn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Kt = function(e, t, n, r, i) {
+}, an = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, qt, Jt = class extends Bt {
+}, on, sn = class extends Qt {
 	constructor() {
-		super(...arguments), qt.set(this, void 0);
+		super(...arguments), on.set(this, void 0);
 	}
-	async open(e, t = x.buffer) {
-		Kt(this, qt, Gt(this, qt, "f") ?? new Wt(), "f");
-		let n = await Gt(this, qt, "f").lock(), r;
+	async open(e, t = T.buffer) {
+		an(this, on, rn(this, on, "f") ?? new nn(), "f");
+		let n = await rn(this, on, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), S(e), S(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
 			throw new at(e);
 		} finally {
@@ -1766,31 +2144,31 @@ var Gt = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-qt = /* @__PURE__ */ new WeakMap();
+on = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var Yt = function(e, t, n, r) {
+var cn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, Xt = function(e, t, n, r, i) {
+}, ln = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, Zt, Qt = class extends Bt {
+}, un, dn = class extends Qt {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), Zt.set(this, void 0), this.enc = r;
+		}), un.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = x.buffer) {
-		Xt(this, Zt, Yt(this, Zt, "f") ?? new Wt(), "f");
-		let n = await Yt(this, Zt, "f").lock(), r;
+	async seal(e, t = T.buffer) {
+		ln(this, un, cn(this, un, "f") ?? new nn(), "f");
+		let n = await cn(this, un, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), S(e), S(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
 			throw new it(e);
 		} finally {
@@ -1799,9 +2177,9 @@ var Yt = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-Zt = /* @__PURE__ */ new WeakMap();
+un = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var $t = new Uint8Array([
+var fn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -1812,11 +2190,11 @@ var $t = new Uint8Array([
 	110,
 	99,
 	101
-]), en = new Uint8Array([
+]), pn = new Uint8Array([
 	101,
 	120,
 	112
-]), tn = new Uint8Array([
+]), mn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -1826,11 +2204,11 @@ var $t = new Uint8Array([
 	97,
 	115,
 	104
-]), nn = new Uint8Array([
+]), hn = new Uint8Array([
 	107,
 	101,
 	121
-]), rn = new Uint8Array([
+]), gn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -1842,14 +2220,14 @@ var $t = new Uint8Array([
 	97,
 	115,
 	104
-]), an = new Uint8Array([
+]), _n = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), on = new Uint8Array([
+]), vn = new Uint8Array([
 	72,
 	80,
 	75,
@@ -1860,7 +2238,7 @@ var $t = new Uint8Array([
 	0,
 	0,
 	0
-]), sn = class extends ft {
+]), yn = class extends ft {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -1885,7 +2263,7 @@ var $t = new Uint8Array([
 		}), typeof e.kem == "number") throw new Qe("KemId cannot be used");
 		if (this._kem = e.kem, typeof e.kdf == "number") throw new Qe("KdfId cannot be used");
 		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Qe("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(on), this._suiteId.set(vt(this._kem.id, 2), 4), this._suiteId.set(vt(this._kdf.id, 2), 6), this._suiteId.set(vt(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		this._aead = e.aead, this._suiteId = new Uint8Array(vn), this._suiteId.set(vt(this._kem.id, 2), 4), this._suiteId.set(vt(this._kdf.id, 2), 6), this._suiteId.set(vt(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -1906,25 +2284,25 @@ var $t = new Uint8Array([
 		let t = await this._kem.decap(e), n;
 		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? pt.Base : pt.Auth : e.senderPublicKey === void 0 ? pt.Psk : pt.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = x.buffer) {
+	async seal(e, t, n = T.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = x.buffer) {
+	async open(e, t, n = T.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? x : Ct(n.psk.id), i = await this._kdf.labeledExtract(x, rn, r), a = n.info === void 0 ? x : Ct(n.info), o = await this._kdf.labeledExtract(x, tn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? T : Ct(n.psk.id), i = await this._kdf.labeledExtract(T, gn, r), a = n.info === void 0 ? T : Ct(n.info), o = await this._kdf.labeledExtract(T, mn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? x : Ct(n.psk.key), l = this._kdf.buildLabeledIkm(an, c), u = this._kdf.buildLabeledInfo(en, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		let c = n.psk === void 0 ? T : Ct(n.psk.key), l = this._kdf.buildLabeledIkm(_n, c), u = this._kdf.buildLabeledInfo(pn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
 		if (this._aead.id === ht.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(nn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo($t, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(hn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(fn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -1935,11 +2313,11 @@ var $t = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new zt(this._api, this._kdf, i.exporterSecret, n) : new Qt(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new Zt(this._api, this._kdf, i.exporterSecret, n) : new dn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Rt(this._api, this._kdf, r.exporterSecret) : new Jt(this._api, this._kdf, r);
+		return r.key === void 0 ? new Xt(this._api, this._kdf, r.exporterSecret) : new sn(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
 		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Qe("Too long info");
@@ -1949,7 +2327,37 @@ var $t = new Uint8Array([
 			if (e.psk.id.byteLength > 8192) throw new Qe("Too long psk.id");
 		}
 	}
-}, cn = class extends sn {}, ln = class extends Tt {}, un = "X25519", dn = new Uint8Array([
+}, bn = class extends Ot {
+	constructor() {
+		let e = new Tt(), t = new Vt(mt.DhkemP256HkdfSha256, e);
+		super(mt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: mt.DhkemP256HkdfSha256
+		}), Object.defineProperty(this, "secretSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		}), Object.defineProperty(this, "encSize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 65
+		}), Object.defineProperty(this, "publicKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 65
+		}), Object.defineProperty(this, "privateKeySize", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: 32
+		});
+	}
+}, xn = class extends yn {}, Sn = class extends bn {}, Cn = class extends Tt {}, wn = "X25519", Tn = new Uint8Array([
 	48,
 	46,
 	2,
@@ -1966,10 +2374,10 @@ var $t = new Uint8Array([
 	34,
 	4,
 	32
-]), fn = /* @__PURE__ */ (() => {
+]), En = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), pn = class extends ft {
+})(), Dn = class extends ft {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2001,7 +2409,7 @@ var $t = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: un }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = dn;
+		}), this._alg = { name: wn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Tn;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
@@ -2014,7 +2422,7 @@ var $t = new Uint8Array([
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(S(e), !0);
+			return await this._importRawKey(E(e), !0);
 		} catch (e) {
 			throw new et(e);
 		}
@@ -2032,7 +2440,7 @@ var $t = new Uint8Array([
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(S(e), !1);
+			return await this._importRawKey(E(e), !1);
 		} catch (e) {
 			throw new et(e);
 		}
@@ -2050,7 +2458,7 @@ var $t = new Uint8Array([
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(un, !0, kt);
+			return await this._api.generateKey(wn, !0, kt);
 		} catch (e) {
 			throw new ct(e);
 		}
@@ -2058,7 +2466,7 @@ var $t = new Uint8Array([
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = S(e), n = await this._hkdf.labeledExtract(x, At, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, jt, x, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = E(e), n = await this._hkdf.labeledExtract(T, At, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, jt, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
@@ -2074,8 +2482,8 @@ var $t = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", fn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: un,
+				let t = await this._api.importKey("raw", En.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: wn,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
@@ -2088,7 +2496,7 @@ var $t = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: un,
+				name: wn,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
@@ -2102,7 +2510,7 @@ var $t = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== un) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== wn) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
@@ -2114,10 +2522,10 @@ var $t = new Uint8Array([
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
 		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, kt);
 	}
-}, mn = class extends Ot {
+}, On = class extends Ot {
 	constructor() {
 		let e = new Tt();
-		super(mt.DhkemX25519HkdfSha256, new pn(e), e), Object.defineProperty(this, "id", {
+		super(mt.DhkemX25519HkdfSha256, new Dn(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
@@ -2146,26 +2554,26 @@ var $t = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function C(e) {
+function D(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function hn(e) {
+function kn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function gn(e) {
+function An(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function _n(e) {
+function jn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2173,102 +2581,102 @@ function _n(e) {
 		return n;
 	}
 }
-function vn(e, t) {
+function Mn(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function yn(e) {
+function Nn(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function bn(e, t) {
+function Pn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, hn(n));
+			let r = await e.digest(t, kn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await xn(n, t), hn(r));
+			let i = await e.sign("HMAC", await Fn(n, t), kn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await xn(n, t), hn(r), hn(i));
+			return e.verify("HMAC", await Fn(n, t), kn(r), kn(i));
 		}
 	};
 }
-function xn(e, t) {
-	return crypto.subtle.importKey("raw", hn(e), {
+function Fn(e, t) {
+	return crypto.subtle.importKey("raw", kn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Sn(e) {
+function In(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(C(t), C(n));
+			let r = await e.extract(D(t), D(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(C(t), C(n), r);
+			let i = await e.expand(D(t), D(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Cn = { randomBytes(e) {
+var Ln = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, wn = class extends Error {
+} }, Rn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, w = class extends wn {
+}, O = class extends Rn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, T = class extends wn {
+}, k = class extends Rn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Tn = class extends wn {
+}, zn = class extends Rn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, En = class extends wn {
+}, Bn = class extends Rn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Dn = class extends wn {
+}, Vn = class extends Rn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, E = class extends wn {
+}, A = class extends Rn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function On(e, t, n) {
+async function Hn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: C(t),
-					info: C(i)
-				}, C(r), a ? C(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: D(t),
+					info: D(i)
+				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Dn(`${e}`);
+				throw new Vn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: C(r)
-			}, C(t), i ? C(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: D(r)
+			}, D(t), i ? D(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2277,38 +2685,38 @@ async function On(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: C(i)
+				info: D(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(C(t), r))
+				secret: new Uint8Array(await a.export(D(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: C(a),
-					enc: C(r)
+					info: D(a),
+					enc: D(r)
 				});
-				return new Uint8Array(await o.export(C(t), i));
+				return new Uint8Array(await o.export(D(t), i));
 			} catch (e) {
-				throw new Dn(`${e}`);
+				throw new Vn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? kn(t) : t;
-				return await n.kem.deserializePrivateKey(C(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Un(t) : t;
+				return await n.kem.deserializePrivateKey(D(r));
 			} catch (e) {
-				throw new Dn(`${e}`);
+				throw new Vn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(C(e));
+				return await n.kem.deserializePublicKey(D(e));
 			} catch (e) {
-				throw new Dn(`${e}`);
+				throw new Vn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2324,11 +2732,11 @@ async function On(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Dn(`${e}`);
+				throw new Vn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(C(e));
+			let t = await n.kem.deriveKeyPair(D(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2345,12 +2753,12 @@ async function On(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function kn(e) {
+function Un(e) {
 	let t = 66 - e.byteLength;
-	return vn(new Uint8Array(t), e);
+	return Mn(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var An = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", jn = (e) => e, Mn = {
+var Wn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Gn = (e) => e, Kn = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2359,64 +2767,64 @@ var An = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", jn = (e) => e, Mn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", jn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, jn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Gn(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Gn(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", jn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, jn(n), jn(t));
+		let r = await crypto.subtle.importKey("raw", Gn(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Gn(n), Gn(t));
 	}
-}, Nn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", jn(t), "AES-GCM", !1, [e]), o = {
+}, qn = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Gn(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: jn(n),
-		additionalData: jn(r)
+		iv: Gn(n),
+		additionalData: Gn(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, jn(i)));
-}, Pn = {
-	encrypt: Nn("encrypt"),
-	decrypt: Nn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, Gn(i)));
+}, Jn = {
+	encrypt: qn("encrypt"),
+	decrypt: qn("decrypt")
 };
-async function Fn() {
-	let e = new cn({
-		kem: new mn(),
-		kdf: new ln(),
-		aead: new Pt()
+async function Yn() {
+	let e = new xn({
+		kem: new On(),
+		kdf: new Cn(),
+		aead: new Wt()
 	});
 	return {
-		name: An,
-		kdf: Sn(new ln()),
-		hash: bn(crypto.subtle, "SHA-256"),
-		hpke: await On({
+		name: Wn,
+		kdf: In(new Cn()),
+		hash: Pn(crypto.subtle, "SHA-256"),
+		hpke: await Hn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Pn, e),
-		signature: Mn,
-		rng: Cn
+		}, Jn, e),
+		signature: Kn,
+		rng: Ln
 	};
 }
 // src/e2ee/chatkeys.ts
-var In = 16, Ln = 12, Rn = 1024, zn = /* @__PURE__ */ new Uint8Array();
-async function Bn(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Ln));
-	return Me(r, await Pn.encrypt(e, r, t, n));
+var Xn = 16, Zn = 12, Qn = 1024, $n = /* @__PURE__ */ new Uint8Array();
+async function er(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Zn));
+	return b(r, await Jn.encrypt(e, r, t, n));
 }
-var Vn = class {
+var tr = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Rn) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Qn) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = Me(...[...this.keys].flatMap(([e, t]) => [Ne(e, 4), t])), n = await Bn(e, zn, t);
-		return t.fill(0), Fe(n);
+		let t = b(...[...this.keys].flatMap(([e, t]) => [x(e, 4), t])), n = await er(e, $n, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new ze(Ie(t)), i = await Pn.decrypt(e, r.take(Ln), zn, r.take(r.left));
-		for (let e = new ze(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(In)];
+		let r = new Re(C(t)), i = await Jn.decrypt(e, r.take(Zn), $n, r.take(r.left));
+		for (let e = new Re(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(Xn)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2424,21 +2832,21 @@ var Vn = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = Ne(e, 4);
-		return Fe(Me(i, await Bn(r, Me(i, je(t)), je(JSON.stringify(n)))));
+		let i = x(e, 4);
+		return S(b(i, await er(r, b(i, y(t)), y(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new ze(Ie(t)), r = n.integer(4), i = n.take(Ln), a = this.keys.get(r);
+		let n = new Re(C(t)), r = n.integer(4), i = n.take(Zn), a = this.keys.get(r);
 		return a ? {
-			fields: Ke(await Pn.decrypt(a, i, Me(Ne(r, 4), je(e)), n.take(n.left))),
-			nonce: Le(i)
+			fields: Ge(await Jn.decrypt(a, i, b(x(r, 4), y(e)), n.take(n.left))),
+			nonce: Ie(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, Hn = 3, Un = 10, Wn = 3, Gn = 8, Kn = class {
+}, nr = 3, rr = 10, ir = 3, ar = 8, or = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => {
@@ -2451,10 +2859,10 @@ var Vn = class {
 		return this.history = [...this.history, n].slice(-10), n.flatMap((e) => {
 			let { participant: t } = e.owner, n = this.history.map((n) => n.find((n) => n.report.mid === e.report.mid && n.owner.participant === t)), r = (e) => n.reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && r("forged") >= Hn],
-				["replayed", e.report.replayed > 0 && r("replayed") >= Un],
-				["swapped", i(Wn, (t) => qn(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", i(Gn, ({ report: e }) => e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && r("forged") >= nr],
+				["replayed", e.report.replayed > 0 && r("replayed") >= rr],
+				["swapped", i(ir, (t) => sr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", i(ar, ({ report: e }) => e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2462,16 +2870,181 @@ var Vn = class {
 		});
 	}
 };
-function qn({ report: { origin: e }, owner: t }) {
+function sr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
-// src/e2ee/membership.ts
-var Jn = 4096, D = class extends Error {
+// src/account/device.ts
+var { subtle: cr } = crypto;
+async function lr({ key: e }, t) {
+	return new Uint8Array(await cr.sign(e.algorithm.name === "ECDSA" ? {
+		name: "ECDSA",
+		hash: "SHA-256"
+	} : "Ed25519", e, t));
+}
+async function ur(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+	let o = {
+		jti: dr(),
+		htm: t,
+		htu: n.replace(/[?#].*$/, ""),
+		iat: Math.floor(a / 1e3)
+	};
+	r && (o.ath = S(await Le(y(r)))), i && (o.nonce = i);
+	let s = [{
+		typ: "dpop+jwt",
+		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
+		jwk: e.jwk
+	}, o].map((e) => S(y(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await lr(e, y(s)))}`;
+}
+function dr() {
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+}
+// src/account/attestation.ts
+var { subtle: fr } = crypto, pr = ({ room: e, participant: t, signatureKey: n }) => b(y("sotto e2ee 1 leaf"), x(0, 1), Pe(y(e)), Pe(y(t)), Pe(n));
+async function mr(e, t, n) {
+	try {
+		let { attestation: r, key: i, signature: a } = e, o = await hr(r, n), s = gr(i);
+		if (!o || o.jkt !== S(await Le(y(JSON.stringify(s))))) return null;
+		let c = s.kty === "EC" ? {
+			name: "ECDSA",
+			namedCurve: "P-256",
+			hash: "SHA-256"
+		} : { name: "Ed25519" }, l = await fr.importKey("jwk", s, c, !1, ["verify"]);
+		return await fr.verify(c, l, C(a), pr(t)) ? o : null;
+	} catch {
+		return null;
+	}
+}
+async function hr(e, t) {
+	let [n, r = "", i = "", ...a] = e.split(".");
+	if (n !== "sa1" || a.length > 0) return null;
+	for (let e of t) {
+		let t = await fr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await fr.verify("Ed25519", t, C(i), y(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+	}
+	return null;
+}
+function gr(e) {
+	return e.kty === "EC" ? {
+		crv: "P-256",
+		kty: "EC",
+		x: e.x,
+		y: e.y
+	} : {
+		crv: "Ed25519",
+		kty: "OKP",
+		x: e.x
+	};
+}
+// src/e2ee/identities.ts
+var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
+	service = null;
+	provider;
+	room;
+	changed;
+	joinTimes = /* @__PURE__ */ new Map();
+	sources = /* @__PURE__ */ new Set();
+	checks = /* @__PURE__ */ new Map();
+	pending = /* @__PURE__ */ new Set();
+	issuer = null;
+	running = !1;
+	retryMs = vr;
+	retryTimer;
+	constructor(e, t, n) {
+		this.provider = e, this.room = t, this.changed = n;
+	}
+	noteRoster(e) {
+		this.noteJoins("roster", e);
+	}
+	noteLeaves(e) {
+		let t = e.map((e) => ({
+			...e,
+			participant: Ye(e.credential).participant
+		}));
+		this.noteJoins("group", t.map((e) => e.participant));
+		let n = this.checks;
+		this.checks = /* @__PURE__ */ new Map();
+		for (let { participant: e, credential: r, signatureKey: i } of t) {
+			let t = Ge(r).identity;
+			if (t === void 0) continue;
+			let a = n.get(e);
+			a && S(a.leaf.signatureKey) === S(i) || (a = {
+				leaf: {
+					room: this.room,
+					participant: e,
+					signatureKey: i
+				},
+				proof: t,
+				seenAt: Date.now(),
+				result: { state: "checking" }
+			}, this.pending.add(a)), this.checks.set(e, a);
+		}
+		for (let e of this.pending) this.checks.get(e.leaf.participant) !== e && this.pending.delete(e);
+		this.retryTimer === void 0 ? this.run() : this.markPendingUnverified();
+	}
+	describe(e) {
+		let t = this.checks.get(e.participant)?.result;
+		return t ? {
+			...e,
+			identity: t
+		} : e;
+	}
+	close() {
+		clearTimeout(this.retryTimer), this.pending.clear();
+	}
+	noteJoins(e, t) {
+		let n = Date.now() - (this.sources.has(e) ? 0 : br);
+		this.sources.add(e);
+		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
+	}
+	async run() {
+		if (!(this.running || this.pending.size === 0)) {
+			this.running = !0;
+			try {
+				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
+				this.retryMs = vr;
+			} catch (e) {
+				let { code: t } = a(e);
+				v("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+			}
+			this.running = !1, this.changed();
+		}
+	}
+	scheduleRetry() {
+		this.retryTimer = setTimeout(() => {
+			this.retryTimer = void 0, this.run();
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, yr);
+	}
+	markPendingUnverified() {
+		for (let e of this.pending) e.result = { state: "unverified" };
+	}
+	async verify({ leaf: e, proof: t, seenAt: n }) {
+		let r = await this.issuerSince(n - _r), i = await mr(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await mr(t, e, r.keys));
+		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
+		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
+			state: "verified",
+			name: qe(i.name),
+			email: i.email,
+			organization: i.org
+		};
+	}
+	async issuerSince(e) {
+		if (!this.issuer || this.issuer.requestedAt < e) {
+			let e = Date.now();
+			this.issuer = {
+				...await this.provider.fetchIssuer(),
+				requestedAt: e
+			}, this.service = this.issuer.service;
+		}
+		return this.issuer;
+	}
+}, Sr = 4096, Cr = class extends Error {
 	kind;
 	constructor(e, t) {
 		super(t), this.kind = e;
 	}
-}, Yn = class {
+}, wr = class {
 	mls;
 	room;
 	self;
@@ -2487,17 +3060,17 @@ var Jn = 4096, D = class extends Error {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = await this.mls.newApplicant(async () => Ye(this.self)), Fe(this.applicant.keyPackage);
+		return this.leave(), this.applicant = await this.mls.newApplicant(async (e) => Je(this.self, await this.hooks.prove(e))), S(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(We({
+		let t = e.create ? await this.applicant?.createGroup(Ue({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new D("handshake", "the task does not fit the group");
-		let n = Xn(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && e.remove.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => Ie(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new Cr("handshake", "the task does not fit the group");
+		let n = Tr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && e.remove.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -2513,56 +3086,56 @@ var Jn = 4096, D = class extends Error {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && Fe(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new D("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(Ie(t)));
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new Cr("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new D("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(Ie(t)));
+		if (this.checkOrder(e), !this.applicant) throw new Cr("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new D("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new Cr("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = Xe((await this.mls.inspect(Ie(t))).credential);
+			let n = Ye((await this.mls.inspect(C(t))).credential);
 			return n.participant === e && this.hooks.mayAdd(n);
 		} catch {
 			return !1;
 		}
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Ge(t.groupId);
-		if (s(r, this.hooks.pin())) throw new D("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || e !== i + t.epoch) throw new D("handshake", "the group is of another room or epoch");
+		let { room: n, pin: r, epochOffset: i } = We(t.groupId);
+		if (s(r, this.hooks.pin())) throw new Cr("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || e !== i + t.epoch) throw new Cr("handshake", "the group is of another room or epoch");
 		let a = {
 			number: e,
 			pin: r,
 			mls: t,
-			members: Xn(t)
+			members: Tr(t)
 		};
 		return this.leave(), this.entered = a, this.lastEpoch = e, a;
 	}
 };
-function Xn({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Xe(e.credential)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new D("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Jn)) throw new D("handshake", "the group is too large");
+function Tr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, Ye(e.credential)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Cr("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Sr)) throw new Cr("handshake", "the group is too large");
 	return t;
 }
 // src/wire.ts
-var Zn = "sotto.v1", Qn = {
+var Er = "sotto.v1", Dr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, $n = {
+}, Or = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -2571,7 +3144,7 @@ var Zn = "sotto.v1", Qn = {
 	slow: 4002,
 	removed: 4003,
 	expired: 4004
-}, er = 4096, tr = class {
+}, kr = 4096, Ar = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -2598,7 +3171,7 @@ var Zn = "sotto.v1", Qn = {
 		return t && {
 			...e,
 			text: t.text,
-			name: Je(String(t.name ?? ""))
+			name: qe(String(t.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -2628,8 +3201,8 @@ var Zn = "sotto.v1", Qn = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (je(t).length > Qn.chatBytes) throw new i("too_large");
-		if (qe(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (y(t).length > Dr.chatBytes) throw new i("too_large");
+		if (Ke(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -2649,12 +3222,12 @@ var Zn = "sotto.v1", Qn = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > er && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > kr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: qe(o.slice(0, Qn.chatBytes))
+			text: Ke(o.slice(0, Dr.chatBytes))
 		});
 	}
-}, nr = 15e3, rr = class {
+}, jr = 15e3, Mr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	breakoutsOpen = !1;
@@ -2662,13 +3235,13 @@ var Zn = "sotto.v1", Qn = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > nr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > jr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	knows(e, t) {
-		return this.breakoutsOpen || this.present.has(e) ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= nr;
+		return this.breakoutsOpen || this.present.has(e) ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= jr;
 	}
-}, ir = class {
+}, Nr = class {
 	messages;
 	send;
 	state;
@@ -2697,7 +3270,7 @@ var Zn = "sotto.v1", Qn = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => y("message dropped", String(e)));
+		}).catch((e) => v("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -2734,7 +3307,7 @@ var Zn = "sotto.v1", Qn = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, ar = 5e3, or = 1e3, sr = class {
+}, Pr = 5e3, Fr = 1e3, Ir = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -2753,7 +3326,7 @@ var Zn = "sotto.v1", Qn = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), or)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Fr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -2762,7 +3335,7 @@ var Zn = "sotto.v1", Qn = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, ar);
+		}, Pr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -2778,16 +3351,17 @@ var Zn = "sotto.v1", Qn = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, cr = 6e4, lr = 15e3, ur = 5e3, dr = 1e3, fr = /* @__PURE__ */ new Uint8Array(), pr = (e) => e.exportSecret("sotto chat history 1", fr, 16), mr = class {
+}, Lr = 6e4, Rr = 15e3, zr = 5e3, Br = 1e3, Vr = /* @__PURE__ */ new Uint8Array(), Hr = (e) => e.exportSecret("sotto chat history 1", Vr, 16), Ur = class {
 	frames;
 	text;
 	store;
 	hooks;
 	membership;
 	transitions;
-	chatKeys = new Vn();
-	rosterWatch = new rr();
-	frameWatch = new Kn();
+	identities;
+	chatKeys = new tr();
+	rosterWatch = new Mr();
+	frameWatch = new or();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -2799,11 +3373,16 @@ var Zn = "sotto.v1", Qn = {
 		this.store = t, this.hooks = a, this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new sr(this.frames, () => this.publish()), this.membership = new Yn(e.mls, n, {
+		}), this.transitions = new Ir(this.frames, () => this.publish()), this.identities = new xr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new wr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
 			pin: () => this.pin,
+			prove: (e) => a.identity.prove({
+				room: n,
+				participant: r,
+				signatureKey: e
+			}).catch(() => null),
 			mayAdd: (e) => {
 				let t = this.rosterWatch.knows(e.participant, performance.now());
 				return t || this.alarm({
@@ -2812,16 +3391,16 @@ var Zn = "sotto.v1", Qn = {
 				}), t;
 			}
 		});
-		let o = new tr(this.chatKeys, {
+		let o = new Ar(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: () => this.pin === "",
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new ir(o, a.request, () => t.get());
+		this.text = new Nr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), dr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), Br), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -2843,7 +3422,7 @@ var Zn = "sotto.v1", Qn = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ur);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), zr);
 				return;
 		}
 	}
@@ -2854,13 +3433,13 @@ var Zn = "sotto.v1", Qn = {
 			if (!t) throw new i("e2ee_no_key");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", je(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", y(e), 32)
 			};
 		});
 		return this.queue = t.catch(() => void 0), t;
 	}
 	close() {
-		this.closed = !0, clearInterval(this.rosterTimer), this.transitions.close(), this.frames.close();
+		this.closed = !0, clearInterval(this.rosterTimer), this.transitions.close(), this.identities.close(), this.frames.close();
 		for (let e of this.waiting) e();
 		this.queue.then(() => {
 			this.membership.leave(), this.chatKeys.erase();
@@ -2874,17 +3453,17 @@ var Zn = "sotto.v1", Qn = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			y("e2ee failed", String(e)), this.alarm({
-				kind: e instanceof D ? e.kind : "handshake",
+			v("e2ee failed", String(e)), this.alarm({
+				kind: e instanceof Cr ? e.kind : "handshake",
 				name: ""
 			});
 		}).then(() => this.publish());
 	}
 	send(e) {
-		e.catch((e) => y("e2ee request refused", a(e).code));
+		e.catch((e) => v("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new D("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Cr("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -2907,12 +3486,12 @@ var Zn = "sotto.v1", Qn = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: Fe(t),
-			welcome: n ? Fe(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await pr(r)) : ""
+			commit: S(t),
+			welcome: n ? S(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await Hr(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = cr;
+			let n = { ...a }, r = Lr;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -2928,17 +3507,17 @@ var Zn = "sotto.v1", Qn = {
 	}
 	async advance(e, t, n) {
 		let r = await t.catch((t) => {
-			throw t instanceof D && ["rollback", "downgrade"].includes(t.kind) || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof Cr && ["rollback", "downgrade"].includes(t.kind) || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: i, members: a } = r;
-		await this.raisePin(r.pin), this.chatKeys.add(e, await i.exportSecret("sotto chat 1", fr, 16)), n && await this.chatKeys.unwrap(await pr(i), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(i.leaves), await this.raisePin(r.pin), this.chatKeys.add(e, await i.exportSecret("sotto chat 1", Vr, 16)), n && await this.chatKeys.unwrap(await Hr(i), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: i.ownLeaf,
-			baseKey: await i.exportSecret("SFrame 1.0 Base Key", fr, 16),
+			baseKey: await i.exportSecret("SFrame 1.0 Base Key", Vr, 16),
 			senders: new Map([...a].map(([e, t]) => [e, t.participant]))
-		}), y("e2ee epoch", e), this.update({ log: hr(this.previous, r) }), this.previous = r, this.checkRoster(), await this.transitions.entered(e);
+		}), v("e2ee epoch", e), this.update({ log: Wr(this.previous, r) }), this.previous = r, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -2947,14 +3526,14 @@ var Zn = "sotto.v1", Qn = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + lr;
+		let t = performance.now() + Rr;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
 	}
 	noteRoster() {
 		let { people: e, breakouts: t } = this.store.get();
-		this.rosterWatch.update(e.map((e) => e.id), t.rooms.length > 0, performance.now());
+		this.identities.noteRoster(e.map((e) => e.id)), this.rosterWatch.update(e.map((e) => e.id), t.rooms.length > 0, performance.now());
 	}
 	checkRoster() {
 		let e = (this.inFallback ? [] : [...this.previous?.members.values() ?? []]).filter((e) => !this.rosterWatch.knows(e.participant, performance.now()));
@@ -2986,14 +3565,15 @@ var Zn = "sotto.v1", Qn = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Ze(e.mls.authenticator) : "",
-			members: [...e?.members.values() ?? []]
+			code: e ? Xe(e.mls.authenticator) : "",
+			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
+			identityService: this.identities.service
 		} });
 		for (let e of this.waiting.splice(0)) e();
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		y("e2ee alarm", e.kind), this.update({ alarm: e });
+		v("e2ee alarm", e.kind), this.update({ alarm: e });
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -3002,13 +3582,13 @@ var Zn = "sotto.v1", Qn = {
 		});
 	}
 };
-function hr(e, t) {
+function Wr(e, t) {
 	let n = Date.now(), r = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
 	};
 	return [
-		...e !== null && !Pe(e.mls.groupId, t.mls.groupId) ? [{
+		...e !== null && !Fe(e.mls.groupId, t.mls.groupId) ? [{
 			at: n,
 			kind: "restarted",
 			name: ""
@@ -3026,42 +3606,42 @@ function hr(e, t) {
 	];
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var gr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", _r = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", gr], { type: "text/javascript;charset=utf-8" });
-function vr(e) {
+var Gr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", Kr = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Gr], { type: "text/javascript;charset=utf-8" });
+function qr(e) {
 	let t;
 	try {
-		if (t = _r && (self.URL || self.webkitURL).createObjectURL(_r), !t) throw "";
+		if (t = Kr && (self.URL || self.webkitURL).createObjectURL(Kr), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(gr), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Gr), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var yr = 1e4, br = { encodedInsertableStreams: !0 };
-function xr(e) {
-	return new Cr(e);
+var Jr = 1e4, Yr = { encodedInsertableStreams: !0 };
+function Xr(e) {
+	return new Qr(e);
 }
-async function Sr() {
+async function Zr() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new vr();
+		e = new qr();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), yr), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), Jr), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Cr = class {
+var Qr = class {
 	hooks;
-	worker = new vr();
+	worker = new qr();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3120,18 +3700,18 @@ var Cr = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && wr(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && $r(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function wr(e) {
+async function $r(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function O(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3140,7 +3720,7 @@ function O(e, t) {
 		}
 	};
 }
-function k(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3160,7 +3740,7 @@ function k(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function A(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3169,13 +3749,13 @@ function A(e, t) {
 		}
 	};
 }
-function j(e, t) {
-	return Er(e, t, (e, t) => t);
+function P(e, t) {
+	return ti(e, t, (e, t) => t);
 }
-function Tr(e, t) {
+function ei(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function Er(e, t, n) {
+function ti(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3187,23 +3767,23 @@ function Er(e, t, n) {
 		}
 	};
 }
-function Dr(e) {
+function ni(e) {
 	return () => [e, 0];
 }
-function Or() {
+function ri() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function M(e) {
+function F(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function N(e, t) {
+function I(e, t) {
 	return (n) => e(t(n));
 }
-function P(e, t) {
+function L(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3215,48 +3795,48 @@ function P(e, t) {
 		return [i, a];
 	};
 }
-function kr(e) {
-	return (t) => P(e, (e) => e)(t);
+function ii(e) {
+	return (t) => L(e, (e) => e)(t);
 }
-var Ar = [0, () => {}], jr = (e) => [1, (t, n) => {
+var ai = [0, () => {}], oi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Mr = (e, t) => {
+}], si = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, F = (e) => [2, (t, n) => {
+}, R = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], I = (e, t) => {
+}], z = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, L = (e) => [4, (t, n) => {
+}, B = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], R = (e, t) => {
+}], ci = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Nr = (e) => [8, (t, n) => {
+}, li = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Pr = (e, t) => {
+}], ui = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
 	} catch {
 		return;
 	}
-}, z = (e) => {
-	let [t, n] = Fr(e.length);
+}, V = (e) => {
+	let [t, n] = di(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Fr(e) {
+function di(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3268,38 +3848,38 @@ function Fr(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new T("Length too large to encode (max is 2^30 - 1)");
+	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function Ir(e, t = 0) {
-	if (t >= e.length) throw new T("Offset beyond buffer");
+function fi(e, t = 0) {
+	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new T("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new k("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new T("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new k("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new T("8-byte length not supported in this implementation");
+	throw new k("8-byte length not supported in this implementation");
 }
-var B = (e, t) => {
-	if (t >= e.length) throw new T("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Ir(e, t), i = r + n;
-	if (t + i > e.length) throw new T("Data length exceeds buffer");
+var H = (e, t) => {
+	if (t >= e.length) throw new k("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = fi(e, t), i = r + n;
+	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function V(e) {
+function U(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -3308,15 +3888,15 @@ function V(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Fr(n);
+		let [i, a] = di(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function H(e) {
+function W(e) {
 	return (t, n) => {
-		let r = B(t, n);
+		let r = H(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -3328,42 +3908,42 @@ function H(e) {
 		return [s, a];
 	};
 }
-function Lr(e) {
-	return P([V(P([N(z, _n), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function pi(e) {
+	return L([U(L([I(V, jn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Rr(e) {
-	return O(H(k([O(B, gn), e], (e, t) => [e, t])), (e) => {
+function mi(e) {
+	return j(W(M([j(H, An), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function zr(e, t) {
-	return N(V(P([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+function hi(e, t) {
+	return I(U(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Br(e, t) {
-	return O(H(k([e, t], (e, t) => [e, t])), (e) => {
+function gi(e, t) {
+	return j(W(M([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Vr(e) {
-	return N(V(P([Nr, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function _i(e) {
+	return I(U(L([li, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Hr(e) {
-	return O(H(k([Pr, e], (e, t) => [e, t])), (e) => new Map(e));
+function vi(e) {
+	return j(W(M([ui, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Ur(e, t, n) {
-	return n.digest(Wr(e, t));
+function yi(e, t, n) {
+	return n.digest(bi(e, t));
 }
-function Wr(e, t) {
+function bi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return M(kr([z, z]))([n, t]);
+	return F(ii([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Gr(e) {
+function xi(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -3376,9 +3956,9 @@ function Gr(e) {
 		}];
 	};
 }
-function Kr(e) {
+function Si(e) {
 	return (t, n) => {
-		if (Mr(t, n)?.[0] == 1) {
+		if (si(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -3386,29 +3966,29 @@ function Kr(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function U(e) {
-	return (t) => Object.values(e).includes(t) ? qr(e)[t] : void 0;
+function Ci(e) {
+	return (t) => Object.values(e).includes(t) ? wi(e)[t] : void 0;
 }
-function qr(e) {
+function wi(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Jr(e) {
+function Ti(e) {
 	return (t) => {
-		let n = U(e)(t);
+		let n = Ci(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Yr(e) {
+function Ei(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Xr = {
+var Di = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -3428,225 +4008,225 @@ var Xr = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Zr = N(F, Yr(Xr)), Qr = A(I, Jr(Xr)), $r = {
+}, Oi = I(R, Ei(Di)), ki = N(z, Ti(Di)), Ai = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, ei = N(F, (e) => $r[e]), ti = A(I, U($r));
+}, ji = I(R, (e) => Ai[e]), Mi = N(z, Ci(Ai));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function W(e, t) {
+function G(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var ni = (e) => typeof e == "number" ? F(e) : ei(e), ri = Tr(ti, I), ii = P([ni, z], (e) => [e.extensionType, e.extensionData]), ai = k([ri, B], (e, t) => ({
+var Ni = (e) => typeof e == "number" ? R(e) : ji(e), Pi = ei(Mi, z), Fi = L([Ni, V], (e) => [e.extensionType, e.extensionData]), Ii = M([Pi, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function oi(e, t) {
-	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
+function Li(e, t) {
+	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
 }
-function si(e, t) {
-	return e.length === t.length && e.every((e, n) => oi(e, t[n]));
+function Ri(e, t) {
+	return e.length === t.length && e.every((e, n) => Li(e, t[n]));
 }
-function ci(e, t) {
-	return e.filter((e) => !li(e.extensionType)).every((e) => t.extensions.includes(ui(e.extensionType)));
+function zi(e, t) {
+	return e.filter((e) => !Bi(e.extensionType)).every((e) => t.extensions.includes(Vi(e.extensionType)));
 }
-function li(e) {
+function Bi(e) {
 	return typeof e != "number";
 }
-function ui(e) {
-	return typeof e == "number" ? e : $r[e];
+function Vi(e) {
+	return typeof e == "number" ? e : Ai[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function di(e, t, n, r) {
-	return r.sign(e, M(kr([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Hi(e, t, n, r) {
+	return r.sign(e, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function fi(e, t, n, r, i) {
-	return i.verify(e, M(kr([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Ui(e, t, n, r, i) {
+	return i.verify(e, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var pi = { mls10: 1 }, mi = N(F, (e) => pi[e]), hi = A(I, U(pi)), gi = {
+var Wi = { mls10: 1 }, Gi = I(R, (e) => Wi[e]), Ki = N(z, Ci(Wi)), qi = {
 	basic: 1,
 	x509: 2
-}, _i = N(F, Yr(gi)), vi = A(I, Jr(gi)), yi = P([
-	V(mi),
-	V(Zr),
-	V(F),
-	V(F),
-	V(_i)
+}, Ji = I(R, Ei(qi)), Yi = N(z, Ti(qi)), Xi = L([
+	U(Gi),
+	U(Oi),
+	U(R),
+	U(R),
+	U(Ji)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), bi = k([
-	H(hi),
-	H(Qr),
-	H(I),
-	H(I),
-	H(vi)
+]), Zi = M([
+	W(Ki),
+	W(ki),
+	W(z),
+	W(z),
+	W(Yi)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), xi = P([_i, z], (e) => [e.credentialType, e.identity]), Si = P([_i, V(z)], (e) => [e.credentialType, e.certificates]), Ci = P([_i, z], (e) => [e.credentialType, e.data]), wi = (e) => {
+})), Qi = L([Ji, V], (e) => [e.credentialType, e.identity]), $i = L([Ji, U(V)], (e) => [e.credentialType, e.certificates]), ea = L([Ji, V], (e) => [e.credentialType, e.data]), ta = (e) => {
 	switch (e.credentialType) {
-		case "basic": return xi(e);
-		case "x509": return Si(e);
-		default: return Ci(e);
+		case "basic": return Qi(e);
+		case "x509": return $i(e);
+		default: return ea(e);
 	}
-}, Ti = O(B, (e) => ({
+}, na = j(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Ei = O(H(B), (e) => ({
+})), ra = j(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Di = j(vi, (e) => {
+})), ia = P(Yi, (e) => {
 	switch (e) {
-		case "basic": return Ti;
-		case "x509": return Ei;
+		case "basic": return na;
+		case "x509": return ra;
 	}
-}), Oi = {
+}), aa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, ki = N(jr, (e) => Oi[e]), Ai = A(Mr, U(Oi)), ji = P([Nr, Nr], (e) => [e.notBefore, e.notAfter]), Mi = k([Pr, Pr], (e, t) => ({
+}, oa = I(oi, (e) => aa[e]), sa = N(si, Ci(aa)), ca = L([li, li], (e) => [e.notBefore, e.notAfter]), la = M([ui, ui], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Ni = {
+})), ua = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Pi = P([
-	z,
-	z,
-	wi,
-	yi
+}, da = L([
+	V,
+	V,
+	ta,
+	Xi
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Fi = k([
-	B,
-	B,
-	Di,
-	bi
+]), fa = M([
+	H,
+	H,
+	ia,
+	Zi
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Ii = P([
-	ki,
-	ji,
-	V(ii)
+})), pa = L([
+	oa,
+	ca,
+	U(Fi)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Li = P([ki, V(ii)], (e) => [e.leafNodeSource, e.extensions]), Ri = P([
-	ki,
-	z,
-	V(ii)
+]), ma = L([oa, U(Fi)], (e) => [e.leafNodeSource, e.extensions]), ha = L([
+	oa,
+	V,
+	U(Fi)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), zi = (e) => {
+]), ga = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Ii(e);
-		case "update": return Li(e);
-		case "commit": return Ri(e);
+		case "key_package": return pa(e);
+		case "update": return ma(e);
+		case "commit": return ha(e);
 	}
-}, Bi = k([Mi, H(ai)], (e, t) => ({
+}, _a = M([la, W(Ii)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Vi = O(H(ai), (e) => ({
+})), va = j(W(Ii), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Hi = k([B, H(ai)], (e, t) => ({
+})), ya = M([H, W(Ii)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ui = j(Ai, (e) => {
+})), ba = P(sa, (e) => {
 	switch (e) {
-		case "key_package": return Bi;
-		case "update": return Vi;
-		case "commit": return Hi;
+		case "key_package": return _a;
+		case "update": return va;
+		case "commit": return ya;
 	}
-}), Wi = P([
-	Li,
-	z,
-	L
+}), xa = L([
+	ma,
+	V,
+	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Gi = P([
-	Ri,
-	z,
-	L
+]), Sa = L([
+	ha,
+	V,
+	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ki = (e) => {
+]), Ca = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Ii(e);
-		case "update": return Wi(e);
-		case "commit": return Gi(e);
+		case "key_package": return pa(e);
+		case "update": return xa(e);
+		case "commit": return Sa(e);
 	}
-}, qi = k([
-	Vi,
-	B,
-	R
+}, wa = M([
+	va,
+	H,
+	ci
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ji = k([
-	Hi,
-	B,
-	R
+})), Ta = M([
+	ya,
+	H,
+	ci
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-j(Ai, (e) => {
+P(sa, (e) => {
 	switch (e) {
-		case "key_package": return Bi;
-		case "update": return qi;
-		case "commit": return Ji;
+		case "key_package": return _a;
+		case "update": return wa;
+		case "commit": return Ta;
 	}
 });
-var Yi = P([Pi, Ki], (e) => [e, e]), Xi = P([
-	Pi,
-	zi,
-	z
+var Ea = L([da, Ca], (e) => [e, e]), Da = L([
+	da,
+	ga,
+	V
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Zi = k([
-	Fi,
-	Ui,
-	B
+]), Oa = M([
+	fa,
+	ba,
+	H
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Qi = A(Zi, (e) => e.leafNodeSource === "key_package" ? e : void 0), $i = A(Zi, (e) => e.leafNodeSource === "commit" ? e : void 0), ea = A(Zi, (e) => e.leafNodeSource === "update" ? e : void 0);
-function ta(e, t, n) {
+})), ka = N(Oa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Aa = N(Oa, (e) => e.leafNodeSource === "commit" ? e : void 0), ja = N(Oa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Ma(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -3666,66 +4246,66 @@ function ta(e, t, n) {
 		};
 	}
 }
-async function na(e, t, n) {
+async function Na(e, t, n) {
 	return {
 		...e,
-		signature: await di(t, "LeafNodeTBS", M(Yi)(e), n)
+		signature: await Hi(t, "LeafNodeTBS", F(Ea)(e), n)
 	};
 }
-async function ra(e, t, n) {
+async function Pa(e, t, n) {
 	return {
 		...e,
-		signature: await di(t, "LeafNodeTBS", M(Yi)(e), n)
+		signature: await Hi(t, "LeafNodeTBS", F(Ea)(e), n)
 	};
 }
-function ia(e, t, n, r) {
-	return fi(e.signaturePublicKey, "LeafNodeTBS", M(Yi)(ta(e, t, n)), e.signature, r);
+function Fa(e, t, n, r) {
+	return Ui(e.signaturePublicKey, "LeafNodeTBS", F(Ea)(Ma(e, t, n)), e.signature, r);
 }
-function aa(e, t) {
-	return fi(e.signaturePublicKey, "LeafNodeTBS", M(Yi)(e), e.signature, t);
+function Ia(e, t) {
+	return Ui(e.signaturePublicKey, "LeafNodeTBS", F(Ea)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var oa = P([
-	mi,
-	Zr,
-	z,
-	Xi,
-	V(ii)
+var La = L([
+	Gi,
+	Oi,
+	V,
+	Da,
+	U(Fi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), sa = k([
-	hi,
-	Qr,
-	B,
-	Qi,
-	H(ai)
+]), Ra = M([
+	Ki,
+	ki,
+	H,
+	ka,
+	W(Ii)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), ca = P([oa, z], (e) => [e, e.signature]), la = k([sa, B], (e, t) => ({
+})), za = L([La, V], (e) => [e, e.signature]), Ba = M([Ra, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function ua(e, t, n) {
+async function Va(e, t, n) {
 	return {
 		...e,
-		signature: await di(t, "KeyPackageTBS", M(oa)(e), n)
+		signature: await Hi(t, "KeyPackageTBS", F(La)(e), n)
 	};
 }
-async function da(e, t) {
-	return fi(e.leafNode.signaturePublicKey, "KeyPackageTBS", M(oa)(e), e.signature, t);
+async function Ha(e, t) {
+	return Ui(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(La)(e), e.signature, t);
 }
-function fa(e, t) {
-	return Ur("MLS 1.0 KeyPackage Reference", M(ca)(e), t);
+function Ua(e, t) {
+	return yi("MLS 1.0 KeyPackage Reference", F(za)(e), t);
 }
-async function pa(e, t, n, r, i, a, o) {
+async function Wa(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -3740,98 +4320,98 @@ async function pa(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await ua({
+		publicPackage: await Va({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await ra(u, i.signKey, a.signature),
+			leafNode: await Pa(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function G(e, t, n, r, i) {
-	return i.expand(e, M(kr([
-		F,
-		z,
-		z
+function K(e, t, n, r, i) {
+	return i.expand(e, F(ii([
+		R,
+		V,
+		V
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
 		n
 	]), r);
 }
-async function K(e, t, n) {
-	return G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function q(e, t, n) {
+	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function ma(e, t, n, r, i) {
-	return G(e, t, M(L)(n), r, i);
+async function Ga(e, t, n, r, i) {
+	return K(e, t, F(B)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var ha = {
+var Ka = {
 	external: 1,
 	resumption: 2
-}, ga = N(jr, (e) => ha[e]), _a = A(Mr, U(ha)), va = {
+}, qa = I(oi, (e) => Ka[e]), Ja = N(si, Ci(Ka)), Ya = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, ya = N(jr, (e) => va[e]), ba = A(Mr, U(va)), xa = P([ga, z], (e) => [e.psktype, e.pskId]), Sa = P([
-	ga,
-	ya,
-	z,
-	Nr
+}, Xa = I(oi, (e) => Ya[e]), Za = N(si, Ci(Ya)), Qa = L([qa, V], (e) => [e.psktype, e.pskId]), $a = L([
+	qa,
+	Xa,
+	V,
+	li
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Ca = k([
-	ba,
-	B,
-	Pr
+]), eo = M([
+	Za,
+	H,
+	ui
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), wa = (e) => {
+})), to = (e) => {
 	switch (e.psktype) {
-		case "external": return xa(e);
-		case "resumption": return Sa(e);
+		case "external": return Qa(e);
+		case "resumption": return $a(e);
 	}
-}, Ta = j(_a, (e) => {
+}, no = P(Ja, (e) => {
 	switch (e) {
-		case "external": return O(B, (t) => ({
+		case "external": return j(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return O(Ca, (t) => ({
+		case "resumption": return j(eo, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Ea = P([wa, z], (e) => [e, e.pskNonce]), Da = k([Ta, B], (e, t) => ({
+}), ro = L([to, V], (e) => [e, e.pskNonce]), io = M([no, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Oa = P([
-	Ea,
-	F,
-	F
+})), ao = L([
+	ro,
+	R,
+	R
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function ka(e, t, n, r, i, a) {
+async function oo(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await G(await a.kdf.extract(o, n), "derived psk", M(Oa)({
+	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", F(ao)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Aa = {
+var so = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -3839,111 +4419,111 @@ var Aa = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, ja = N(F, (e) => Aa[e]), Ma = A(I, U(Aa)), Na = N(ca, (e) => e.keyPackage), Pa = O(la, (e) => ({ keyPackage: e })), Fa = N(Xi, (e) => e.leafNode), Ia = O(ea, (e) => ({ leafNode: e })), La = N(L, (e) => e.removed), Ra = O(R, (e) => ({ removed: e })), za = N(Ea, (e) => e.preSharedKeyId), Ba = O(Da, (e) => ({ preSharedKeyId: e })), Va = P([
-	z,
-	mi,
-	Zr,
-	V(ii)
+}, co = I(R, (e) => so[e]), lo = N(z, Ci(so)), uo = I(za, (e) => e.keyPackage), fo = j(Ba, (e) => ({ keyPackage: e })), po = I(Da, (e) => e.leafNode), mo = j(ja, (e) => ({ leafNode: e })), ho = I(B, (e) => e.removed), go = j(ci, (e) => ({ removed: e })), _o = I(ro, (e) => e.preSharedKeyId), vo = j(io, (e) => ({ preSharedKeyId: e })), yo = L([
+	V,
+	Gi,
+	Oi,
+	U(Fi)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Ha = k([
-	B,
-	hi,
-	Qr,
-	H(ai)
+]), bo = M([
+	H,
+	Ki,
+	ki,
+	W(Ii)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Ua = N(z, (e) => e.kemOutput), Wa = O(B, (e) => ({ kemOutput: e })), Ga = N(V(ii), (e) => e.extensions), Ka = O(H(ai), (e) => ({ extensions: e })), qa = P([ja, Na], (e) => [e.proposalType, e.add]), Ja = P([ja, Fa], (e) => [e.proposalType, e.update]), Ya = P([ja, La], (e) => [e.proposalType, e.remove]), Xa = P([ja, za], (e) => [e.proposalType, e.psk]), Za = P([ja, Va], (e) => [e.proposalType, e.reinit]), Qa = P([ja, Ua], (e) => [e.proposalType, e.externalInit]), $a = P([ja, Ga], (e) => [e.proposalType, e.groupContextExtensions]), eo = P([F, z], (e) => [e.proposalType, e.proposalData]), to = (e) => {
+})), xo = I(V, (e) => e.kemOutput), So = j(H, (e) => ({ kemOutput: e })), Co = I(U(Fi), (e) => e.extensions), wo = j(W(Ii), (e) => ({ extensions: e })), To = L([co, uo], (e) => [e.proposalType, e.add]), Eo = L([co, po], (e) => [e.proposalType, e.update]), Do = L([co, ho], (e) => [e.proposalType, e.remove]), Oo = L([co, _o], (e) => [e.proposalType, e.psk]), ko = L([co, yo], (e) => [e.proposalType, e.reinit]), Ao = L([co, xo], (e) => [e.proposalType, e.externalInit]), jo = L([co, Co], (e) => [e.proposalType, e.groupContextExtensions]), Mo = L([R, V], (e) => [e.proposalType, e.proposalData]), No = (e) => {
 	switch (e.proposalType) {
-		case "add": return qa(e);
-		case "update": return Ja(e);
-		case "remove": return Ya(e);
-		case "psk": return Xa(e);
-		case "reinit": return Za(e);
-		case "external_init": return Qa(e);
-		case "group_context_extensions": return $a(e);
-		default: return eo(e);
+		case "add": return To(e);
+		case "update": return Eo(e);
+		case "remove": return Do(e);
+		case "psk": return Oo(e);
+		case "reinit": return ko(e);
+		case "external_init": return Ao(e);
+		case "group_context_extensions": return jo(e);
+		default: return Mo(e);
 	}
-}, no = O(Pa, (e) => ({
+}, Po = j(fo, (e) => ({
 	proposalType: "add",
 	add: e
-})), ro = O(Ia, (e) => ({
+})), Fo = j(mo, (e) => ({
 	proposalType: "update",
 	update: e
-})), io = O(Ra, (e) => ({
+})), Io = j(go, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), ao = O(Ba, (e) => ({
+})), Lo = j(vo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), oo = O(Ha, (e) => ({
+})), Ro = j(bo, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), so = O(Wa, (e) => ({
+})), zo = j(So, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), co = O(Ka, (e) => ({
+})), Bo = j(wo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function lo(e) {
-	return O(B, (t) => ({
+function Vo(e) {
+	return j(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var uo = Tr(j(Ma, (e) => {
+var Ho = ei(P(lo, (e) => {
 	switch (e) {
-		case "add": return no;
-		case "update": return ro;
-		case "remove": return io;
-		case "psk": return ao;
-		case "reinit": return oo;
-		case "external_init": return so;
-		case "group_context_extensions": return co;
+		case "add": return Po;
+		case "update": return Fo;
+		case "remove": return Io;
+		case "psk": return Lo;
+		case "reinit": return Ro;
+		case "external_init": return zo;
+		case "group_context_extensions": return Bo;
 	}
-}), j(I, (e) => lo(e))), fo = {
+}), P(z, (e) => Vo(e))), Uo = {
 	proposal: 1,
 	reference: 2
-}, po = N(jr, (e) => fo[e]), mo = A(Mr, U(fo)), ho = P([po, to], (e) => [e.proposalOrRefType, e.proposal]), go = P([po, z], (e) => [e.proposalOrRefType, e.reference]), _o = (e) => {
+}, Wo = I(oi, (e) => Uo[e]), Go = N(si, Ci(Uo)), Ko = L([Wo, No], (e) => [e.proposalOrRefType, e.proposal]), qo = L([Wo, V], (e) => [e.proposalOrRefType, e.reference]), Jo = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return ho(e);
-		case "reference": return go(e);
+		case "proposal": return Ko(e);
+		case "reference": return qo(e);
 	}
-}, vo = j(mo, (e) => {
+}, Yo = P(Go, (e) => {
 	switch (e) {
-		case "proposal": return O(uo, (t) => ({
+		case "proposal": return j(Ho, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return O(B, (t) => ({
+		case "reference": return j(H, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function yo(e, t, n, r, i) {
-	return i.seal(e, r, M(kr([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function Xo(e, t, n, r, i) {
+	return i.seal(e, r, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function bo(e, t, n, r, i, a) {
-	return a.open(e, r, i, M(kr([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function Zo(e, t, n, r, i, a) {
+	return a.open(e, r, i, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var xo = P([
-	mi,
-	Zr,
-	z,
-	Nr,
-	z,
-	z,
-	V(ii)
+var Qo = L([
+	Gi,
+	Oi,
+	V,
+	li,
+	V,
+	V,
+	U(Fi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -3952,14 +4532,14 @@ var xo = P([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), So = k([
-	hi,
-	Qr,
-	B,
-	Pr,
-	B,
-	B,
-	H(ai)
+]), $o = M([
+	Ki,
+	ki,
+	H,
+	ui,
+	H,
+	H,
+	W(Ii)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -3969,159 +4549,159 @@ var xo = P([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Co(e, t, n, r) {
+async function es(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return G(await n.extract(t, i), "epoch", M(xo)(e), n.size, n);
+	return K(await n.extract(t, i), "epoch", F(Qo)(e), n.size, n);
 }
-async function wo(e, t, n, r) {
-	return G(await r.extract(t, n), "joiner", M(xo)(e), r.size, r);
+async function ts(e, t, n, r) {
+	return K(await r.extract(t, n), "joiner", F(Qo)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var To = {
+var ns = {
 	leaf: 1,
 	parent: 2
-}, Eo = N(jr, (e) => To[e]), Do = A(Mr, U(To)), Oo = P([
-	z,
-	z,
-	V(L)
+}, rs = I(oi, (e) => ns[e]), is = N(si, Ci(ns)), as = L([
+	V,
+	V,
+	U(B)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), ko = k([
-	B,
-	B,
-	H(R)
+]), os = M([
+	H,
+	H,
+	W(ci)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
-function q(e) {
-	return e;
-}
 function J(e) {
 	return e;
 }
-function Ao(e) {
+function Y(e) {
+	return e;
+}
+function ss(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function jo(e) {
+function cs(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Mo(e) {
+function ls(e) {
 	return e % 2 == 0;
 }
-function Y(e) {
-	return q(e * 2);
-}
 function X(e) {
-	return J(e / 2);
+	return J(e * 2);
+}
+function us(e) {
+	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function No(e) {
+function ds(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Po(e) {
-	return q((1 << Ao(e)) - 1);
+function fs(e) {
+	return J((1 << ss(e)) - 1);
 }
-function Q(e) {
-	return Po(No(e));
+function ps(e) {
+	return fs(ds(e));
 }
-function Fo(e) {
-	let t = jo(e);
-	if (t === 0) throw new E("leaf node has no children");
-	return q(e ^ 1 << t - 1);
+function ms(e) {
+	let t = cs(e);
+	if (t === 0) throw new A("leaf node has no children");
+	return J(e ^ 1 << t - 1);
 }
-function Io(e) {
-	let t = jo(e);
-	if (t === 0) throw new E("leaf node has no children");
-	return q(e ^ 3 << t - 1);
+function hs(e) {
+	let t = cs(e);
+	if (t === 0) throw new A("leaf node has no children");
+	return J(e ^ 3 << t - 1);
 }
-function Lo(e, t) {
-	if (e === Q(t)) throw new E("root node has no parent");
-	let n = jo(e), r = e >> n + 1 & 1;
-	return q((e | 1 << n) ^ r << n + 1);
+function gs(e, t) {
+	if (e === ps(t)) throw new A("root node has no parent");
+	let n = cs(e), r = e >> n + 1 & 1;
+	return J((e | 1 << n) ^ r << n + 1);
 }
-function Ro(e, t) {
-	let n = Lo(e, t);
-	return e < n ? Io(n) : Fo(n);
+function _s(e, t) {
+	let n = gs(e, t);
+	return e < n ? hs(n) : ms(n);
 }
-function zo(e, t) {
-	let n = Q(t);
+function vs(e, t) {
+	let n = ps(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Lo(e, t), r.push(e);
+	for (; e !== n;) e = gs(e, t), r.push(e);
 	return r;
 }
-function Bo(e, t) {
-	if (e === Q(t)) return [];
-	let n = zo(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Ro(e, t));
+function ys(e, t) {
+	if (e === ps(t)) return [];
+	let n = vs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => _s(e, t));
 }
-function Vo(e, t, n) {
-	return zo(e, Z(n)).includes(t);
+function bs(e, t, n) {
+	return vs(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Ho = (e) => {
+var xs = (e) => {
 	switch (e.nodeType) {
-		case "parent": return P([Eo, Oo], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return P([Eo, Xi], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return L([rs, as], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return L([rs, Da], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Uo = j(Do, (e) => {
+}, Ss = P(is, (e) => {
 	switch (e) {
-		case "parent": return O(ko, (t) => ({
+		case "parent": return j(os, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return O(Zi, (t) => ({
+		case "leaf": return j(Oa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Wo(e) {
+function Cs(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Go(e) {
-	if (e[e.length - 1] === void 0) throw new E("The last node in the ratchet tree must be non-blank.");
-	let t = Ko(e.length), n = e.slice();
+function ws(e) {
+	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
+	let t = Ts(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ko(e) {
+function Ts(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function qo(e) {
+function Es(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Jo = N(V(Gr(Ho)), qo), Yo = O(H(Kr(Uo)), Go);
-function Xo(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Mo(q(t)));
-	if (!(t < 0)) return q(t);
+var Ds = I(U(xi(xs)), Es), Os = j(W(Si(Ss)), ws);
+function ks(e) {
+	let t = e.findIndex((e, t) => e === void 0 && ls(J(t)));
+	if (!(t < 0)) return J(t);
 }
-function Zo(e) {
-	let t = Xo(e);
-	return t === void 0 ? q(e.length + 1) : t;
+function As(e) {
+	let t = ks(e);
+	return t === void 0 ? J(e.length + 1) : t;
 }
-function Qo(e, t) {
-	let n = q(e.length + 1);
+function js(e, t) {
+	let n = J(e.length + 1);
 	return [[
 		...e,
 		void 0,
@@ -4132,10 +4712,10 @@ function Qo(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function $o(e, t) {
-	let n = Xo(e);
-	if (n === void 0) return Qo(e, t);
-	let r = X(n), i = zo(n, Z(e.length)), a = e.slice();
+function Ms(e, t) {
+	let n = ks(e);
+	if (n === void 0) return js(e, t);
+	let r = us(n), i = vs(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4154,53 +4734,53 @@ function $o(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function es(e, t, n) {
-	let r = Y(n), i = zo(r, Z(e.length)), a = e.slice();
+function Ns(e, t, n) {
+	let r = X(n), i = vs(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function ts(e, t) {
-	let n = Y(t), r = zo(n, Z(e.length)), i = e.slice();
+function Ps(e, t) {
+	let n = X(t), r = vs(n, Z(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, ns(i);
+	return i[n] = void 0, Fs(i);
 }
-function ns(e) {
-	return Go(qo(e));
+function Fs(e) {
+	return ws(Es(e));
 }
-function rs(e, t) {
+function Is(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Mo(t)) return [];
-		let n = Fo(t), r = Io(t), i = rs(e, n), a = rs(e, r);
+		if (ls(t)) return [];
+		let n = ms(t), r = hs(t), i = Is(e, n), a = Is(e, r);
 		return [...i, ...a];
 	}
-	return Mo(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return ls(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
 }
-function is(e, t) {
-	let n = Y(e), r = X(q(t.length)), i = Bo(n, r);
-	return zo(n, r).filter((e, n) => rs(t, i[n]).length !== 0);
+function Ls(e, t) {
+	let n = X(e), r = us(J(t.length)), i = ys(n, r);
+	return vs(n, r).filter((e, n) => Is(t, i[n]).length !== 0);
 }
-function as(e, t) {
-	let n = Y(e), r = Z(t.length), i = Bo(n, r);
-	return zo(n, r).reduce((e, n, r) => {
-		let a = rs(t, i[r]);
+function Rs(e, t) {
+	let n = X(e), r = Z(t.length), i = ys(n, r);
+	return vs(n, r).reduce((e, n, r) => {
+		let a = Is(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function os(e, t) {
+function zs(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = q(t);
-		Mo(e) && r(X(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		let e = J(t);
+		ls(e) && r(us(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4208,133 +4788,133 @@ function os(e, t) {
 			}
 		});
 	}
-	return ns(n);
+	return Fs(n);
 }
-function ss(e, t, n) {
-	let r = Q(Z(e.length)), i = Y(t);
+function Bs(e, t, n) {
+	let r = ps(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = Lo(i, Z(e.length));
+		i = gs(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new E("Expected parent node");
+			if (t.nodeType === "leaf") throw new A("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function cs(e, t) {
-	return ss(e, X(t), (e, t) => e)?.[0] ?? Q(Z(e.length));
+function Vs(e, t) {
+	return Bs(e, us(t), (e, t) => e)?.[0] ?? ps(Z(e.length));
 }
-function ls(e, t) {
+function Hs(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Mo(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new E("Found parent node in leaf node position");
-			return W(M(Xi)(e.leaf), M(Xi)(t));
+		if (ls(J(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
+			return G(F(Da)(e.leaf), F(Da)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : X(q(n));
+	return n === -1 ? void 0 : us(J(n));
 }
-function us(e, t) {
-	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new w("Unable to find leafnode for leafIndex");
+function Us(e, t) {
+	let n = e[X(t)];
+	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var ds = P([
-	Eo,
-	L,
-	Gr(Xi)
+var Ws = L([
+	rs,
+	B,
+	xi(Da)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), fs = k([R, Kr(Zi)], (e, t) => ({
+]), Gs = M([ci, Si(Oa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), ps = P([
-	Eo,
-	Gr(Oo),
-	z,
-	z
+})), Ks = L([
+	rs,
+	xi(as),
+	V,
+	V
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), ms = k([
-	Kr(ko),
-	B,
-	B
+]), qs = M([
+	Si(os),
+	H,
+	H
 ], (e, t, n) => ({
 	nodeType: "parent",
 	parentNode: e,
 	leftHash: t,
 	rightHash: n
 }));
-j(Do, (e) => {
+P(is, (e) => {
 	switch (e) {
-		case "leaf": return fs;
-		case "parent": return ms;
+		case "leaf": return Gs;
+		case "parent": return qs;
 	}
 });
-async function hs(e, t) {
-	return gs(e, Po(e.length), t);
+async function Js(e, t) {
+	return Ys(e, fs(e.length), t);
 }
-async function gs(e, t, n) {
-	if (Mo(t)) {
+async function Ys(e, t, n) {
+	if (ls(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new E("Somehow found parent node in leaf position");
-		let i = M(ds)({
+		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
+		let i = F(Ws)({
 			nodeType: "leaf",
-			leafIndex: X(t),
+			leafIndex: us(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new E("Somehow found leaf node in parent position");
-		let i = await gs(e, Fo(t), n), a = await gs(e, Io(t), n), o = {
+		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
+		let i = await Ys(e, ms(t), n), a = await Ys(e, hs(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(M(ps)(o));
+		return await n.digest(F(Ks)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var _s = P([
-	z,
-	z,
-	z
+var Xs = L([
+	V,
+	V,
+	V
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function vs(e, t) {
+function Zs(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function ys(e, t) {
+async function Qs(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || vs(n, await bs(e, t));
+	return n.length === 0 || Zs(n, await $s(e, t));
 }
-function bs(e, t) {
+function $s(e, t) {
 	return e.reduce(async (n, r, i) => {
-		let a = q(i);
-		if (!Mo(a) || r === void 0) return n;
-		let o = { ...await n }, s = Q(Z(e.length));
+		let a = J(i);
+		if (!ls(a) || r === void 0) return n;
+		let o = { ...await n }, s = ps(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Ss(e, a, t);
-			if (i === void 0) throw new E("Reached root before completing parent hash coeverage");
-			let s = xs(n);
-			if (s !== void 0 && W(r, s)) {
+			let [r, i] = await tc(e, a, t);
+			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
+			let s = ec(n);
+			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -4346,41 +4926,41 @@ function bs(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function xs(e) {
+function ec(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Ss(e, t, n) {
-	let r = Q(Z(e.length));
+async function tc(e, t, n) {
+	let r = ps(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = cs(e, t), a = e[i];
+	let i = Vs(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Io(i) : Fo(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new E("Expected non-blank parent Node");
-	let s = await gs(os(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? hs(i) : ms(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
+	let s = await Ys(zs(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(M(_s)(c)), i];
+	return [await n.digest(F(Xs)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Cs = P([z, z], (e) => [e.kemOutput, e.ciphertext]), ws = k([B, B], (e, t) => ({
+var nc = L([V, V], (e) => [e.kemOutput, e.ciphertext]), rc = M([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Ts = P([z, V(Cs)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Es = k([B, H(ws)], (e, t) => ({
+})), ic = L([V, U(nc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), ac = M([H, W(rc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Ds = P([Xi, V(Ts)], (e) => [e.leafNode, e.nodes]), Os = k([$i, H(Es)], (e, t) => ({
+})), oc = L([Da, U(ic)], (e) => [e.leafNode, e.nodes]), sc = M([Aa, W(ac)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function ks(e, t, n, r, i, a = []) {
-	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new E("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = as(t, e), d = e.slice();
-	Ns(d, t);
-	let [f, p] = await Ms(u, s, t, d, i, new Set(a)), m = await js(u, p, i), h = await Ss(m, Y(t), i.hash), g = await na({
+async function cc(e, t, n, r, i, a = []) {
+	let o = e[X(t)];
+	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Rs(t, e), d = e.slice();
+	fc(d, t);
+	let [f, p] = await dc(u, s, t, d, i, new Set(a)), m = await uc(u, p, i), h = await tc(m, X(t), i.hash), g = await Na({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -4391,30 +4971,30 @@ async function ks(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[Y(t)] = {
+	m[X(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await hs(m, i.hash), v = {
+	let _ = await Js(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
-	}, ee = f.slice(0, f.length - 1).reverse();
+	}, te = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ee.map(As(e, m, v, i)))
+			nodes: await Promise.all(te.map(lc(e, m, ee, i)))
 		},
-		ee,
+		te,
 		l.privateKey
 	];
 }
-function As(e, t, n, r) {
+function lc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Wo(t[i.nodeIndex]),
+		hpkePublicKey: Cs(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await yo(await r.hpke.importPublicKey(Wo(e[t])), "UpdatePathNode", M(xo)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await Xo(await r.hpke.importPublicKey(Cs(e[t])), "UpdatePathNode", F(Qo)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -4422,10 +5002,10 @@ function As(e, t, n, r) {
 		}))
 	});
 }
-async function js(e, t, n) {
+async function uc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Ss(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new E("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await tc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -4436,9 +5016,9 @@ async function js(e, t, n) {
 	}
 	return t;
 }
-async function Ms(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
@@ -4453,31 +5033,31 @@ async function Ms(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: Y(n),
+		nodeIndex: X(n),
 		sendTo: []
 	}], r]));
 }
-function Ns(e, t) {
-	for (let n of zo(Y(t), Z(e.length))) e[n] = void 0;
+function fc(e, t) {
+	for (let n of vs(X(t), Z(e.length))) e[n] = void 0;
 }
-async function Ps(e, t, n, r, i = !1) {
+async function pc(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new E("Leaf node not defined or is parent");
-		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new w("Public key in the LeafNode is the same as the committer's current leaf node");
+		let r = e[X(t)];
+		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
+		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new w("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[Y(t)] = {
+	a[X(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = is(t, e).reverse();
-	Ns(a, t);
+	let o = Ls(t, e).reverse();
+	fc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new w("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Ss(a, t, r);
+		let n = await tc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -4487,69 +5067,69 @@ async function Ps(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!W((await Ss(a, Y(t), r))[0], n.leafNode.parentHash)) throw new w("Parent hash did not match the UpdatePath");
+	if (!G((await tc(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Fs(e, t, n) {
-	let r = as(n, e);
-	for (let { nodeIndex: n } of r) if (Vo(Y(t), n, e.length)) return n;
-	throw new w("Could not find common ancestor");
+function mc(e, t, n) {
+	let r = Rs(n, e);
+	for (let { nodeIndex: n } of r) if (bs(X(t), n, e.length)) return n;
+	throw new O("Could not find common ancestor");
 }
-function Is(e, t, n, r) {
-	let i = as(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Vo(Y(t), a, e.length)) return {
+function hc(e, t, n, r) {
+	let i = Rs(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (bs(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new w("Could not find common ancestor");
+	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Ls = P([V(_o), Gr(Ds)], (e) => [e.proposals, e.path]), Rs = k([H(vo), Kr(Os)], (e, t) => ({
+var gc = L([U(Jo), xi(oc)], (e) => [e.proposals, e.path]), _c = M([W(Yo), Si(sc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), zs = {
+})), vc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Bs = N(jr, (e) => zs[e]), Vs = A(Mr, U(zs)), Hs = {
+}, yc = I(oi, (e) => vc[e]), bc = N(si, Ci(vc)), xc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Us = (e) => N(F, (e) => Hs[e])(e), Ws = A(I, U(Hs)), Gs = {
+}, Sc = (e) => I(R, (e) => xc[e])(e), Cc = N(z, Ci(xc)), wc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Ks = N(jr, (e) => Gs[e]), qs = A(Mr, U(Gs)), Js = (e) => {
+}, Tc = I(oi, (e) => wc[e]), Ec = N(si, Ci(wc)), Dc = (e) => {
 	switch (e.senderType) {
-		case "member": return P([Ks, L], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return P([Ks, L], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return L([Tc, B], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return L([Tc, B], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Ks(e.senderType);
+		case "new_member_commit": return Tc(e.senderType);
 	}
-}, Ys = j(qs, (e) => {
+}, Oc = P(Ec, (e) => {
 	switch (e) {
-		case "member": return O(R, (t) => ({
+		case "member": return j(ci, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return O(R, (t) => ({
+		case "external": return j(ci, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return O(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return O(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Xs(e) {
+function kc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Zs = P([
-	L,
-	L,
+var Ac = L([
+	B,
+	B,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -4557,50 +5137,50 @@ var Zs = P([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Qs = P([
-	z,
-	Nr,
-	Bs
+]), jc = L([
+	V,
+	li,
+	yc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function $s(e, t) {
+function Mc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function ec(e, t, n) {
-	let r = $s(e, n), i = e.hpke.keyLength;
-	return await G(t, "key", r, i, e.kdf);
+async function Nc(e, t, n) {
+	let r = Mc(e, n), i = e.hpke.keyLength;
+	return await K(t, "key", r, i, e.kdf);
 }
-async function tc(e, t, n) {
-	let r = $s(e, n), i = e.hpke.nonceLength;
-	return await G(t, "nonce", r, i, e.kdf);
+async function Pc(e, t, n) {
+	let r = Mc(e, n), i = e.hpke.nonceLength;
+	return await K(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var nc = P([Bs, z], (e) => [e.contentType, e.applicationData]), rc = P([Bs, to], (e) => [e.contentType, e.proposal]), ic = P([Bs, Ls], (e) => [e.contentType, e.commit]), ac = (e) => {
+var Fc = L([yc, V], (e) => [e.contentType, e.applicationData]), Ic = L([yc, No], (e) => [e.contentType, e.proposal]), Lc = L([yc, gc], (e) => [e.contentType, e.commit]), Rc = (e) => {
 	switch (e.contentType) {
-		case "application": return nc(e);
-		case "proposal": return rc(e);
-		case "commit": return ic(e);
+		case "application": return Fc(e);
+		case "proposal": return Ic(e);
+		case "commit": return Lc(e);
 	}
-}, oc = O(B, (e) => ({
+}, zc = j(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), sc = O(uo, (e) => ({
+})), Bc = j(Ho, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), cc = O(Rs, (e) => ({
+})), Vc = j(_c, (e) => ({
 	contentType: "commit",
 	commit: e
-})), lc = j(Vs, (e) => {
+})), Hc = P(bc, (e) => {
 	switch (e) {
-		case "application": return oc;
-		case "proposal": return sc;
-		case "commit": return cc;
+		case "application": return zc;
+		case "proposal": return Bc;
+		case "commit": return Vc;
 	}
 });
-function uc(e, t, n) {
+function Uc(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -4609,40 +5189,40 @@ function uc(e, t, n) {
 		context: n
 	};
 }
-var dc = P([
-	z,
-	Nr,
-	Js,
-	z,
-	ac
+var Wc = L([
+	V,
+	li,
+	Dc,
+	V,
+	Rc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), fc = k([
-	B,
-	Pr,
-	Ys,
-	B,
-	lc
+]), Gc = M([
+	H,
+	ui,
+	Oc,
+	H,
+	Hc
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), pc = P([
-	mi,
-	Us,
-	dc,
+})), Kc = L([
+	Gi,
+	Sc,
+	Wc,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return xo(e.context);
+			case "new_member_commit": return Qo(e.context);
 			case "external":
-			case "new_member_proposal": return Ar;
+			case "new_member_proposal": return ai;
 		}
 	}
 ], (e) => [
@@ -4650,42 +5230,42 @@ var dc = P([
 	e.wireformat,
 	e.content,
 	e
-]), mc = (e) => {
+]), qc = (e) => {
 	switch (e.contentType) {
-		case "commit": return hc(e);
+		case "commit": return Jc(e);
 		case "application":
-		case "proposal": return Ar;
+		case "proposal": return ai;
 	}
-}, hc = N(z, (e) => e.confirmationTag), gc = P([z, mc], (e) => [e.signature, e]), _c = O(B, (e) => ({
+}, Jc = I(V, (e) => e.confirmationTag), Yc = L([V, qc], (e) => [e.signature, e]), Xc = j(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function vc(e) {
+function Zc(e) {
 	switch (e) {
-		case "commit": return k([B, _c], (e, t) => ({
+		case "commit": return M([H, Xc], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return O(B, (t) => ({
+		case "proposal": return j(H, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function yc(e, t, n, r, i, a) {
-	return fi(e, "FramedContentTBS", M(pc)(uc(n, t, i)), r.signature, a);
+async function Qc(e, t, n, r, i, a) {
+	return Ui(e, "FramedContentTBS", F(Kc)(Uc(n, t, i)), r.signature, a);
 }
-function bc(e, t, n) {
-	return di(e, "FramedContentTBS", M(pc)(t), n);
+function $c(e, t, n) {
+	return Hi(e, "FramedContentTBS", F(Kc)(t), n);
 }
-function xc(e, t, n) {
+function el(e, t, n) {
 	return n.mac(e, t);
 }
-function Sc(e, t, n, r) {
+function tl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Cc(e, t, n, r, i, a, o) {
+async function nl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -4699,107 +5279,107 @@ async function Cc(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await bc(a, s, o);
+	}, c = await $c(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var wc = P([
-	Us,
-	dc,
-	gc
+var rl = L([
+	Sc,
+	Wc,
+	Yc
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-j(fc, (e) => O(vc(e.contentType), (t) => ({
+P(Gc, (e) => j(Zc(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Tc = P([pc, gc], (e) => [e.contentTbs, e.auth]);
-function Ec(e, t, n) {
-	return n.mac(e, M(Tc)(t));
+var il = L([Kc, Yc], (e) => [e.contentTbs, e.auth]);
+function al(e, t, n) {
+	return n.mac(e, F(il)(t));
 }
-function Dc(e, t, n, r) {
-	return r.verifyMac(e, n, M(Tc)(t));
+function ol(e, t, n, r) {
+	return r.verifyMac(e, n, F(il)(t));
 }
-function Oc(e, t) {
-	return Ur("MLS 1.0 Proposal Reference", M(wc)(e), t);
+function sl(e, t) {
+	return yi("MLS 1.0 Proposal Reference", F(rl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var kc = P([
-	xo,
-	V(ii),
-	z,
-	L
+var cl = L([
+	Qo,
+	U(Fi),
+	V,
+	B
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Ac = k([
-	So,
-	H(ai),
-	B,
-	R
+]), ll = M([
+	$o,
+	W(Ii),
+	H,
+	ci
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), jc = P([kc, z], (e) => [e, e.signature]), Mc = k([Ac, B], (e, t) => ({
+})), ul = L([cl, V], (e) => [e, e.signature]), dl = M([ll, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Nc(e) {
+function fl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Yo(t.extensionData, 0);
-		if (e === void 0) throw new T("Could not decode RatchetTree");
+		let e = Os(t.extensionData, 0);
+		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Pc(e, t, n) {
-	let r = await di(t, "GroupInfoTBS", M(kc)(e), n);
+async function pl(e, t, n) {
+	let r = await Hi(t, "GroupInfoTBS", F(cl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Fc(e, t, n) {
-	return fi(t, "GroupInfoTBS", M(kc)(e), e.signature, n);
+function ml(e, t, n) {
+	return Ui(t, "GroupInfoTBS", F(cl)(e), e.signature, n);
 }
-async function Ic(e, t, n, r) {
-	let i = await K(await Co(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function hl(e, t, n, r) {
+	let i = await q(await es(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Lc(e, t, n) {
-	return K(await n.extract(e, t), "welcome", n);
+async function gl(e, t, n) {
+	return q(await n.extract(e, t), "welcome", n);
 }
-async function Rc(e, t, n, r, i) {
-	return G(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function _l(e, t, n, r, i) {
+	return K(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function zc(e, t, n, r) {
-	let i = await Co(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Bc(i, r), a];
+async function vl(e, t, n, r) {
+	let i = await es(n, e, r, t), a = await q(i, "encryption", r);
+	return [await yl(i, r), a];
 }
-async function Bc(e, t) {
+async function yl(e, t) {
 	return {
-		initSecret: await K(e, "init", t),
-		senderDataSecret: await K(e, "sender data", t),
-		exporterSecret: await K(e, "exporter", t),
-		externalSecret: await K(e, "external", t),
-		confirmationKey: await K(e, "confirm", t),
-		membershipKey: await K(e, "membership", t),
-		resumptionPsk: await K(e, "resumption", t),
-		epochAuthenticator: await K(e, "authentication", t)
+		initSecret: await q(e, "init", t),
+		senderDataSecret: await q(e, "sender data", t),
+		exporterSecret: await q(e, "exporter", t),
+		externalSecret: await q(e, "external", t),
+		confirmationKey: await q(e, "confirm", t),
+		membershipKey: await q(e, "membership", t),
+		resumptionPsk: await q(e, "resumption", t),
+		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function Vc(e, t, n, r, i) {
-	let a = await wo(n, e, t, i), o = await Lc(a, r, i), [s, c] = await zc(a, r, n, i);
+async function bl(e, t, n, r, i) {
+	let a = await ts(n, e, t, i), o = await gl(a, r, i), [s, c] = await vl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -4808,27 +5388,27 @@ async function Vc(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Hc = P([
-	z,
-	L,
-	zr(L, z)
+var xl = L([
+	V,
+	B,
+	hi(B, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Uc = k([
-	B,
-	R,
-	Br(R, B)
+]), Sl = M([
+	H,
+	ci,
+	gi(ci, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Wc = P([Hc, Hc], (e) => [e.handshake, e.application]), Gc = k([Uc, Uc], (e, t) => ({
+})), Cl = L([xl, xl], (e) => [e.handshake, e.application]), wl = M([Sl, Sl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Kc = V(Wc), qc = H(Gc);
-function Jc(e) {
+})), Tl = U(Cl), El = W(wl);
+function Dl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -4837,54 +5417,54 @@ function Jc(e) {
 	}
 	return t;
 }
-function Yc(e, t, n) {
-	let r = Array(No(e)), i = Q(e);
-	return r[i] = t, Zc(r, i, n);
+function Ol(e, t, n) {
+	let r = Array(ds(e)), i = ps(e);
+	return r[i] = t, Al(r, i, n);
 }
-async function Xc(e, t, n) {
-	let r = await Yc(e, t, n);
+async function kl(e, t, n) {
+	let r = await Ol(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await ol(e, "application", n);
+		let t = await zl(e, "application", n);
 		return {
-			handshake: await ol(e, "handshake", n),
+			handshake: await zl(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Zc(e, t, n) {
-	if (Mo(t)) return e;
-	let r = Fo(t), i = Io(t), a = e[t];
-	if (a === void 0) throw new E("Bad node index for secret tree");
-	let o = await G(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await G(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Zc(await Zc(e, r, n), i, n);
+async function Al(e, t, n) {
+	if (ls(t)) return e;
+	let r = ms(t), i = hs(t), a = e[t];
+	if (a === void 0) throw new A("Bad node index for secret tree");
+	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, Al(await Al(e, r, n), i, n);
 }
-async function Qc(e, t, n) {
-	return await ma(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function jl(e, t, n) {
+	return await Ga(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function $c(e, t, n) {
-	return await ma(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Ml(e, t, n) {
+	return await Ga(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function el(e, t, n, r) {
-	let i = await Qc(e, t, r);
+async function Nl(e, t, n, r) {
+	let i = await jl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new w("Reuse guard or nonce incorrect length");
+	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function tl(e, t, n, r) {
+async function Pl(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new E("Bad node index for secret tree");
-	return nl(i, t, al(i, n), r.rng.randomBytes(4), e, n, [], r);
+	if (i === void 0) throw new A("Bad node index for secret tree");
+	return Fl(i, t, Rl(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function nl(e, t, n, r, i, a, o, s) {
-	let c = await ma(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Fl(e, t, n, r, i, a, o, s) {
+	let c = await Ga(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await rl(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Il(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function rl(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await il(n, r, i, c), f = o === "application" ? {
+async function Il(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Ll(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -4904,126 +5484,126 @@ async function rl(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function il(e, t, n, r) {
-	let i = await $c(e, t, r);
+async function Ll(e, t, n, r) {
+	let i = await Ml(e, t, r);
 	return {
-		nonce: await el(e, t, n, r),
+		nonce: await Nl(e, t, n, r),
 		key: i
 	};
 }
-function al(e, t) {
+function Rl(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function ol(e, t, n) {
+async function zl(e, t, n) {
 	return {
-		secret: await G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var sl = P([
-	Us,
-	dc,
-	z
+var Bl = L([
+	Sc,
+	Wc,
+	V
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function cl(e, t, n) {
-	let [r, i] = sl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Vl(e, t, n) {
+	let [r, i] = Bl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function ll(e, t, n) {
-	let [r, i] = z(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Hl(e, t, n) {
+	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var ul = P([
-	z,
-	Gr(z),
-	V(Ea)
+var Ul = L([
+	V,
+	xi(V),
+	U(ro)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), dl = k([
-	B,
-	Kr(B),
-	H(Da)
+]), Wl = M([
+	H,
+	Si(H),
+	W(io)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), fl = P([z, Cs], (e) => [e.newMember, e.encryptedGroupSecrets]), pl = k([B, ws], (e, t) => ({
+})), Gl = L([V, nc], (e) => [e.newMember, e.encryptedGroupSecrets]), Kl = M([H, rc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), ml = P([
-	Zr,
-	V(fl),
-	z
+})), ql = L([
+	Oi,
+	U(Gl),
+	V
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), hl = k([
-	Qr,
-	H(pl),
-	B
+]), Jl = M([
+	ki,
+	W(Kl),
+	H
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function gl(e, t) {
-	return G(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function Yl(e, t) {
+	return K(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function _l(e, t) {
-	return G(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function Xl(e, t) {
+	return K(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function vl(e, t, n) {
-	let r = await _l(t, n), i = await gl(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, M(jc)(e));
+async function Zl(e, t, n) {
+	let r = await Xl(t, n), i = await Yl(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, F(ul)(e));
 }
-async function yl(e, t, n, r) {
-	let i = await Lc(t, n, r.kdf), a = await _l(i, r), o = await gl(i, r);
-	return Mc(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function Ql(e, t, n, r) {
+	let i = await gl(t, n, r.kdf), a = await Xl(i, r), o = await Yl(i, r);
+	return dl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function bl(e, t, n, r) {
-	return yo(e, "Welcome", t, M(ul)(n), r);
+function $l(e, t, n, r) {
+	return Xo(e, "Welcome", t, F(Ul)(n), r);
 }
-async function xl(e, t, n, r) {
-	let i = n.secrets.find((e) => W(e.newMember, t));
-	if (i === void 0) throw new w("No matching secret found");
-	return dl(await bo(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function eu(e, t, n, r) {
+	let i = n.secrets.find((e) => G(e.newMember, t));
+	if (i === void 0) throw new O("No matching secret found");
+	return Wl(await Zo(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Sl(e) {
+function tu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Cl(e, t, n, r) {
-	let i = Q(Z(e.length)), a = (await wl(e, t, n, r))[i];
-	if (a === void 0) throw new E("Could not find secret for root");
-	return K(a, "path", r);
+async function nu(e, t, n, r) {
+	let i = ps(Z(e.length)), a = (await ru(e, t, n, r))[i];
+	if (a === void 0) throw new A("Could not find secret for root");
+	return q(a, "path", r);
 }
-async function wl(e, t, n, r) {
-	let i = Q(Z(e.length)), a = t, o = { [t]: n };
+async function ru(e, t, n, r) {
+	let i = ps(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = cs(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
+		let t = Vs(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-zr(L, z), Br(R, B);
-function Tl(e, t) {
+hi(B, V), gi(ci, H);
+function iu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5032,18 +5612,18 @@ function Tl(e, t) {
 		}
 	};
 }
-function El(e, t) {
+function au(e, t) {
 	return {
 		...e,
 		privateKeys: {
 			...e.privateKeys,
-			[Y(J(e.leafIndex))]: t
+			[X(Y(e.leafIndex))]: t
 		}
 	};
 }
-async function Dl(e, t, n) {
+async function ou(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -5052,13 +5632,13 @@ async function Dl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Ol = P([to, Gr(L)], (e) => [e.proposal, e.senderLeafIndex]), kl = k([uo, Kr(R)], (e, t) => ({
+var su = L([No, xi(B)], (e) => [e.proposal, e.senderLeafIndex]), cu = M([Ho, Si(ci)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Lr(Ol), Rr(kl);
-function Al(e, t, n, r) {
-	let i = gn(e);
+pi(su), mi(cu);
+function lu(e, t, n, r) {
+	let i = An(e);
 	return {
 		...t,
 		[i]: {
@@ -5068,90 +5648,90 @@ function Al(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var jl = { findPsk(e) {} };
-async function Ml(e, t, n, r) {
+var uu = { findPsk(e) {} };
+async function du(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new w("Could not find pskId referenced in proposal");
-		return [await ka(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
+		return [await oo(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Nl(e, t, n) {
+function fu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Pl = k([
-	H(I),
-	H(I),
-	H(vi)
+var pu = M([
+	W(z),
+	W(z),
+	W(Yi)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Fl = { async validateCredential(e, t) {
+})), mu = { async validateCredential(e, t) {
 	return !0;
-} }, Il = {
+} }, hu = {
 	compareKeyPackages(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Ll = {
+}, gu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Rl = {
+}, _u = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, zl = {
+}, vu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Bl(e, t) {
+function yu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Vl = {
-	keyRetentionConfig: Ll,
-	lifetimeConfig: Rl,
-	keyPackageEqualityConfig: Il,
-	paddingConfig: zl,
-	authService: Fl
-}, Hl = k([B, Di], (e, t) => ({
+var bu = {
+	keyRetentionConfig: gu,
+	lifetimeConfig: _u,
+	keyPackageEqualityConfig: hu,
+	paddingConfig: vu,
+	authService: mu
+}, xu = M([H, ia], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-j(O(B, (e) => new TextDecoder().decode(e)), (e) => {
+P(j(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return Dr({ kind: "active" });
-		case "suspendedPendingReinit": return O(Ha, (e) => ({
+		case "active": return ni({ kind: "active" });
+		case "suspendedPendingReinit": return j(bo, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return Dr({ kind: "removedFromGroup" });
-		default: return Or();
+		case "removedFromGroup": return ni({ kind: "removedFromGroup" });
+		default: return ri();
 	}
 });
-var Ul = P([
-	z,
-	Kc,
-	Jo,
-	z,
-	xo
+var Su = L([
+	V,
+	Tl,
+	Ds,
+	V,
+	Qo
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Wl = k([
-	B,
-	qc,
-	Yo,
-	B,
-	So
+]), Cu = M([
+	H,
+	El,
+	Os,
+	H,
+	$o
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5159,12 +5739,12 @@ var Ul = P([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Vr(Ul), Hr(Wl), Vr(Ul);
-function Gl(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Tn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Tn("Cannot send messages after being removed from group");
+_i(Su), vi(Cu), _i(Su);
+function wu(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new zn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new zn("Cannot send messages after being removed from group");
 }
-var Kl = {
+var Tu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5173,149 +5753,149 @@ var Kl = {
 	external_init: [],
 	group_context_extensions: []
 };
-function ql(e) {
+function Eu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Jl(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new w("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new w("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new w("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new w("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== X(q(i)))))) return new w("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => ci(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new w("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => W(M(Ea)(t.proposal.psk.preSharedKeyId), M(Ea)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new w("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new w("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = ql(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Du(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== us(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => zi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(F(ro)(t.proposal.psk.preSharedKeyId), F(ro)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Eu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Pl(s.extensionData, 0);
-		if (t === void 0) return new T("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Xl(t[0], e.leaf.capabilities))) return new w("Not all members support required capabilities");
-		if (!e.add.every((e) => Xl(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new w("Commit contains add proposals of member without required capabilities");
+		let t = pu(s.extensionData, 0);
+		if (t === void 0) return new k("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => ku(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => ku(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Yl(o, i);
+	return await Ou(o, i);
 }
-async function Yl(e, t) {
+async function Ou(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Hl(e.extensionData, 0);
-		if (n === void 0) return new T("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new w("Could not validate external credential");
+		let n = xu(e.extensionData, 0);
+		if (n === void 0) return new k("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Xl(e, t) {
+function ku(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Zl(e, t, n, r, i, a) {
+async function Au(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = q(i);
+		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!Mo(u)) return new w("Received Ratchet Tree is not structurally sound");
-			let e = gn(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new w("hpke keys not unique");
+			if (!ls(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let e = An(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
-			let i = gn(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new w("signature keys not unique");
+			let i = An(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await eu(l.leaf, t, !1, n, r, a.signature) : await Ql(l.leaf, X(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Pu(l.leaf, t, !1, n, r, a.signature) : await ju(l.leaf, us(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Mo(u)) return new w("Received Ratchet Tree is not structurally sound");
-			let t = gn(l.parent.hpkePublicKey);
-			if (o.has(t)) return new w("hpke keys not unique");
+			if (ls(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let t = An(l.parent.hpkePublicKey);
+			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = zo(Y(n), Z(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new w("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(q(i)))) {
+				let n = Y(t), r = vs(X(n), Z(e.length));
+				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new E("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new w("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new A("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new O("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new w("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await ys(e, a.hash)) return new En("Unable to verify parent hash");
-	if (!W(i, await hs(e, a.hash))) return new w("Unable to verify tree hash");
+	if (!await Qs(e, a.hash)) return new Bn("Unable to verify parent hash");
+	if (!G(i, await Js(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Ql(e, t, n, r, i) {
-	if (!await ia(e, n.groupId, t, i)) return new En("Could not verify leaf node signature");
-	let a = await $l(e, n, r);
+async function ju(e, t, n, r, i) {
+	if (!await Fa(e, n.groupId, t, i)) return new Bn("Could not verify leaf node signature");
+	let a = await Nu(e, n, r);
 	if (a !== void 0) return a;
 }
-function $(e) {
+function Mu(e) {
 	if (e !== void 0) throw e;
 }
-async function $l(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new w("Could not validate credential");
+async function Nu(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Pl(r.extensionData, 0);
-		if (t === void 0) return new T("Could not decode required_capabilities");
-		if (!Xl(t[0], e.capabilities)) return new w("LeafNode does not support required capabilities");
+		let t = pu(r.extensionData, 0);
+		if (t === void 0) return new k("Could not decode required_capabilities");
+		if (!ku(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!ci(e.extensions, e.capabilities)) return new w("LeafNode contains extension not listed in capabilities");
+	if (!zi(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function eu(e, t, n, r, i, a) {
-	if (!await aa(e, a)) return new En("Could not verify leaf node signature");
+async function Pu(e, t, n, r, i, a) {
+	if (!await Ia(e, a)) return new Bn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new w("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await $l(e, t, i);
+	let o = await Nu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function tu(e, t, n) {
+async function Fu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new w("LeafNode has credential that is not supported by member of the group");
-		let e = gn(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new w("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
+		let e = An(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
-		let s = gn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== X(q(a))) return new w("signature keys not unique");
+		let s = An(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== us(J(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = gn(o.parent.hpkePublicKey);
-		if (r.has(e)) return new w("hpke keys not unique");
+		let e = An(o.parent.hpkePublicKey);
+		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function nu(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new w("Invalid CipherSuite");
-	if (e.version !== t.version) return new w("Invalid mls version");
-	let s = await tu(n, e.leafNode);
+async function Iu(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
+	if (e.version !== t.version) return new O("Invalid mls version");
+	let s = await Fu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await eu(e.leafNode, t, r, i, a, o);
+	let c = await Pu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await da(e, o)) return new En("Invalid keypackage signature");
-	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new w("Cannot have identicial init and encryption keys");
+	if (!await Ha(e, o)) return new Bn("Invalid keypackage signature");
+	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function ru(e, t, n) {
-	if (e.length !== 1) return new w("Reinit proposal needs to be commited by itself");
-	if (pi[t.version] < pi[n.version]) return new w("A ReInit proposal cannot use a version less than the version for the current group");
+function Lu(e, t, n) {
+	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
+	if (Wi[t.version] < Wi[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function iu(e) {
-	if (e.external_init.length > 1) return new w("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new w("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new w("Invalid proposals");
+function Ru(e) {
+	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function au(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new w("Tried to remove empty leaf node");
+function zu(e, t) {
+	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function ou(e, t, n, r, i, a) {
+async function Bu(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[gn(r.reference)];
-		if (i === void 0) throw new w("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[An(r.reference)];
+		if (i === void 0) throw new O("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -5324,10 +5904,10 @@ async function ou(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Kl), c = new Uint8Array(a.kdf.size);
+	}, Tu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		$(iu(s));
-		let t = s.remove.reduce((e, { proposal: t }) => ts(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Ml(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Mu(Ru(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Ps(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -5335,8 +5915,8 @@ async function ou(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await fu(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: X(Zo(t))
+				externalInitSecret: await Ku(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: us(As(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -5345,7 +5925,7 @@ async function ou(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return $(ru(o, t, e.groupContext)), {
+			return Mu(Lu(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -5358,8 +5938,8 @@ async function ou(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		$(await Jl(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = ql(s.group_context_extensions), [l, u] = await pu(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Ml(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Mu(await Du(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Eu(s.group_context_extensions), [l, u] = await qu(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -5375,14 +5955,14 @@ async function ou(e, t, n, r, i, a) {
 		};
 	}
 }
-function su(e, t) {
+function Vu(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[gn(n.pskId)];
-		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[An(n.pskId)];
+		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function cu(e, t, n, r, i, a, o) {
-	let s = await cl(await ll(e.confirmedTranscriptHash, a, o), {
+async function Hu(e, t, n, r, i, a, o) {
+	let s = await Vl(await Hl(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -5394,61 +5974,61 @@ async function cu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function lu(e, t, n, r, i, a, o, s = Vl) {
-	return (await uu(e, t, n, r, i, a, o, s))[0];
+async function Uu(e, t, n, r, i, a, o, s = bu) {
+	return (await Wu(e, t, n, r, i, a, o, s))[0];
 }
-async function uu(e, t, n, r, i, a, o, s = Vl) {
-	let c = await fa(t, i.hash), l = await xl(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new T("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Ml(l.psks, r, i, u), p = await yl(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new T("Could not decode group info");
+async function Wu(e, t, n, r, i, a, o, s = bu) {
+	let c = await Ua(t, i.hash), l = await eu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new k("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await du(l.psks, r, i, u), p = await Ql(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new k("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new w("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new w("Epoch mismatch");
-		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new w("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new w("Resumption must be started at epoch 1");
+		if (o === void 0) throw new O("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
+		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new w("Found reinit psk but no old suspended clientState");
-			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new w("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new w("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new w("Ciphersuite mismatch");
-			if (!si(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new w("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
+			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
+			if (!Ri(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!ci(p.groupContext.extensions, t.leafNode.capabilities)) throw new Tn("client does not support every extension in the GroupContext");
-	let h = Nc(p) ?? a;
-	if (h === void 0) throw new Tn("No RatchetTree passed and no ratchet_tree extension");
-	let g = h[Y(J(p.signer))];
-	if (g === void 0) throw new w("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new w("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new w("Could not validate credential");
-	if (!await Fc(p, g.leaf.signaturePublicKey, i.signature)) throw new En("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new w("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	$(await Zl(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let _ = ls(h, t.leafNode);
-	if (_ === void 0) throw new w("Could not find own leaf when processing welcome");
-	let v = {
+	if (!zi(p.groupContext.extensions, t.leafNode.capabilities)) throw new zn("client does not support every extension in the GroupContext");
+	let h = fl(p) ?? a;
+	if (h === void 0) throw new zn("No RatchetTree passed and no ratchet_tree extension");
+	let g = h[X(Y(p.signer))];
+	if (g === void 0) throw new O("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
+	if (!await ml(p, g.leaf.signaturePublicKey, i.signature)) throw new Bn("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Mu(await Au(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let _ = Hs(h, t.leafNode);
+	if (_ === void 0) throw new O("Could not find own leaf when processing welcome");
+	let ee = {
 		leafIndex: _,
-		privateKeys: { [Y(_)]: n.hpkePrivateKey }
-	}, ee = Fs(h, _, J(p.signer)), te = l.pathSecret === void 0 ? v : Tl(await Dl(await wl(h, ee, l.pathSecret, i.kdf), _, i), v), [ne, re] = await zc(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Ic(p, l.joinerSecret, d, i)) throw new En("Could not verify confirmation tag");
-	let ie = await Xc(Z(h.length), re, i.kdf);
-	return yn(re), yn(l.joinerSecret), [{
+		privateKeys: { [X(_)]: n.hpkePrivateKey }
+	}, te = mc(h, _, Y(p.signer)), ne = l.pathSecret === void 0 ? ee : iu(await ou(await ru(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await vl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await hl(p, l.joinerSecret, d, i)) throw new Bn("Could not verify confirmation tag");
+	let ae = await kl(Z(h.length), ie, i.kdf);
+	return Nn(ie), Nn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
-		privatePath: te,
+		privatePath: ne,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: ne,
-		secretTree: ie,
+		keySchedule: re,
+		secretTree: ae,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function du(e, t, n, r, i, a = Vl) {
+async function Gu(e, t, n, r, i, a = bu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -5459,14 +6039,14 @@ async function du(e, t, n, r, i, a = Vl) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await hs(o, i.hash),
+		treeHash: await Js(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	$(await Yl(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Bc(u, i.kdf), f = await xc(d.confirmationKey, c, i.hash), p = await Xc(1, await K(u, "encryption", i.kdf), i.kdf);
-	return yn(u), {
+	Mu(await Ou(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await yl(u, i.kdf), f = await el(d.confirmationKey, c, i.hash), p = await kl(1, await q(u, "encryption", i.kdf), i.kdf);
+	return Nn(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -5480,53 +6060,53 @@ async function du(e, t, n, r, i, a = Vl) {
 		clientConfig: a
 	};
 }
-async function fu(e, t, n) {
+async function Ku(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function pu(e, t, n, r, i, a, o) {
+async function qu(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new E("No sender index found for update proposal");
-		return $(await Ql(a.update.leafNode, r, n, i, o)), $(await tu(e, a.update.leafNode, r)), es(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => ($(au(n.remove, e)), ts(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		$(await nu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = $o(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [X(d), s.add.keyPackage]]];
+		if (r === void 0) throw new A("No sender index found for update proposal");
+		return Mu(await ju(a.update.leafNode, r, n, i, o)), Mu(await Fu(e, a.update.leafNode, r)), Ns(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Mu(zu(n.remove, e)), Ps(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Mu(await Iu(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Ms(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [us(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function mu(e, t, n, r) {
-	let i = await Oc(t, r);
+async function Ju(e, t, n, r) {
+	let i = await sl(t, r);
 	return {
 		...e,
-		unappliedProposals: Al(i, e.unappliedProposals, n, Xs(t.content.sender))
+		unappliedProposals: lu(i, e.unappliedProposals, n, kc(t.content.sender))
 	};
 }
-function hu(e) {
-	let t = Nl(e.historicalReceiverData, e.groupContext.epoch, {
+function Yu(e) {
+	let t = fu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? gu(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? Xu(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function gu(e, t) {
+function Xu(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Jc(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Dl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var _u = P([
-	z,
-	Nr,
-	Bs,
-	z,
-	z,
-	z
+var Zu = L([
+	V,
+	li,
+	yc,
+	V,
+	V,
+	V
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -5534,13 +6114,13 @@ var _u = P([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), vu = k([
-	B,
-	Pr,
-	Vs,
-	B,
-	B,
-	B
+]), Qu = M([
+	H,
+	ui,
+	bc,
+	H,
+	H,
+	H
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -5548,50 +6128,50 @@ var _u = P([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), yu = P([
-	z,
-	Nr,
-	Bs,
-	z
+})), $u = L([
+	V,
+	li,
+	yc,
+	V
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType,
 	e.authenticatedData
 ]);
-function bu(e) {
+function ed(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return Cu(P([z, gc], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return Cu(P([to, gc], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return Cu(P([Ls, gc], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return rd(L([V, Yc], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return rd(L([No, Yc], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return rd(L([gc, Yc], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function xu(e) {
-	return M(bu(e));
+function td(e) {
+	return F(ed(e));
 }
-async function Su(e, t, n, r, i) {
-	let a = await ec(i, e, r), o = await tc(i, e, r);
-	return await i.hpke.encryptAead(a, o, M(Qs)(n), M(Zs)(t));
+async function nd(e, t, n, r, i) {
+	let a = await Nc(i, e, r), o = await Pc(i, e, r);
+	return await i.hpke.encryptAead(a, o, F(jc)(n), F(Ac)(t));
 }
-function Cu(e, t) {
+function rd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Bl(r, t), (e, t) => {
+		return [r + yu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function wu(e, t, n, r, i, a, o, s) {
-	if (r[Y(J(a))] === void 0) throw new E("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await tl(r, Y(J(a)), i.contentType, s), m = {
+async function id(e, t, n, r, i, a, o, s) {
+	if (r[X(Y(a))] === void 0) throw new A("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Pl(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, M(yu)(m), xu(o)(i)), g = await Su(e, {
+	}, h = await s.hpke.encryptAead(f, d, F($u)(m), td(o)(i)), g = await nd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -5614,70 +6194,70 @@ async function wu(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var Tu = (e) => {
+var ad = (e) => {
 	switch (e.senderType) {
-		case "member": return z(e.membershipTag);
+		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Ar;
+		case "new_member_commit": return ai;
 	}
 };
-function Eu(e) {
+function od(e) {
 	switch (e) {
-		case "member": return O(B, (t) => ({
+		case "member": return j(H, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Dr({ senderType: e });
+		case "new_member_commit": return ni({ senderType: e });
 	}
 }
-var Du = P([
-	dc,
-	gc,
-	Tu
+var sd = L([
+	Wc,
+	Yc,
+	ad
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), Ou = j(fc, (e) => k([vc(e.contentType), Eu(e.sender.senderType)], (t, n) => ({
+]), cd = P(Gc, (e) => M([Zc(e.contentType), od(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function ku(e, t, n) {
+function ld(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return us(e, J(n.sender.leafIndex));
+		case "member": return Us(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = Au(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new w("Received external but no external_sender extension");
+			let e = ud(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new w("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new w("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new O("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new O("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new w("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new w("Commit contains no update path");
+			if (n.contentType !== "commit") throw new O("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new O("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Au(e, t) {
+function ud(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Hl(n.extensionData, 0);
-		if (e === void 0) throw new T("Could not decode ExternalSender");
+		let e = xu(n.extensionData, 0);
+		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function ju(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Tn("Can't make an application message public");
+async function dd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new zn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Ec(e, {
-			contentTbs: uc(n.content, "mls_public_message", t),
+		let i = await al(e, {
+			contentTbs: Uc(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -5693,13 +6273,13 @@ async function ju(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Mu(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Tn("Can't make an application message public");
-	if (r.senderType === "member" && !await Dc(e, {
-		contentTbs: uc(r.content, "mls_public_message", t),
+async function fd(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new zn("Can't make an application message public");
+	if (r.senderType === "member" && !await ol(e, {
+		contentTbs: Uc(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new En("Could not verify membership");
-	if (!await yc(a === void 0 ? ku(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new En("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Bn("Could not verify membership");
+	if (!await Qc(a === void 0 ? ld(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Bn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -5707,104 +6287,104 @@ async function Mu(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Nu(e, t) {
-	let { state: n, pskIndex: r = su(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Gl(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Pu(n, o), f = await ou(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Tn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, v] = f.needsUpdatePath ? await ks(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function pd(e, t) {
+	let { state: n, pskIndex: r = Vu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	wu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = md(n, o), f = await Bu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new zn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await cc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
 		void 0
-	], ee = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, te = {
+	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
-		extensions: ee
-	}, ne = Tl(v === void 0 ? n.privatePath : El(n.privatePath, await i.hpke.exportPrivateKey(v)), await Dl(Sl(_), n.privatePath.leafIndex, i)), re = _.at(-1), ie = re === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Cl(h, q(re.nodeIndex), re.secret, i.kdf), { signature: ae, framedContent: oe } = await Cc(n.groupContext, u, {
+		extensions: te
+	}, re = iu(ee === void 0 ? n.privatePath : au(n.privatePath, await i.hpke.exportPrivateKey(ee)), await ou(tu(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await nu(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await nl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), se = await cu(te, u, oe, ae, await hs(h, i.hash), n.confirmationTag, i.hash), ce = await Vc(n.keySchedule.initSecret, ie, se, f.pskSecret, i.kdf), le = await xc(ce.keySchedule.confirmationKey, se.confirmedTranscriptHash, i.hash), [ue, de, fe] = await zu(a, n, c, oe, {
-		contentType: oe.contentType,
-		signature: ae,
-		confirmationTag: le
-	}, i), pe = await Fu(s, se, le, n, h, i, ce, f, _, l), me = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), ce = await Hu(ne, u, se, oe, await Js(h, i.hash), n.confirmationTag, i.hash), le = await bl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await el(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await yd(a, n, c, se, {
+		contentType: se.contentType,
+		signature: oe,
+		confirmationTag: ue
+	}, i), me = await hd(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [he, ge] = hu(n), _e = {
-		groupContext: se,
+	}, [ge, _e] = Yu(n), ve = {
+		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await Xc(Z(h.length), ce.encryptionSecret, i.kdf),
-		keySchedule: ce.keySchedule,
-		privatePath: ne,
+		secretTree: await kl(Z(h.length), le.encryptionSecret, i.kdf),
+		keySchedule: le.keySchedule,
+		privatePath: re,
 		unappliedProposals: {},
-		historicalReceiverData: he,
-		confirmationTag: le,
+		historicalReceiverData: ge,
+		confirmationTag: ue,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: me,
+		groupActiveState: he,
 		clientConfig: n.clientConfig
 	};
-	return yn(ie), yn(ce.encryptionSecret), yn(ce.joinerSecret), {
-		newState: _e,
-		welcome: pe,
-		commit: ue,
+	return Nn(ae), Nn(le.encryptionSecret), Nn(le.joinerSecret), {
+		newState: ve,
+		welcome: me,
+		commit: de,
 		consumed: [
-			...fe,
-			...ge,
+			...pe,
+			..._e,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function Pu(e, t) {
+function md(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: _n(e)
+		reference: jn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Fu(e, t, n, r, i, a, o, s, c, l) {
-	let u = await vl(e ? await Ru(t, n, r, i, l, a) : await Lu(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Iu(i, e, r, c, a, t, u, o, s))) : [];
+async function hd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await Zl(e ? await vd(t, n, r, i, l, a) : await _d(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => gd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Iu(e, t, n, r, i, a, o, s, c) {
-	let l = Fs(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await bl(await i.hpke.importPublicKey(a.initKey), o, {
+async function gd(e, t, n, r, i, a, o, s, c) {
+	let l = mc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await $l(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await fa(a, i.hash),
+		newMember: await Ua(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Lu(e, t, n, r, i) {
-	return Pc({
+async function _d(e, t, n, r, i) {
+	return pl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Ru(e, t, n, r, i, a) {
-	let o = M(Jo)(r);
-	return await Lu(e, t, n, [...i, {
+async function vd(e, t, n, r, i, a) {
+	let o = F(Ds)(r);
+	return await _d(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function zu(e, t, n, r, i, a) {
+async function yd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -5814,13 +6394,13 @@ async function zu(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await ju(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await dd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await wu(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await id(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -5835,67 +6415,67 @@ async function zu(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Bu(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Is(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Vu(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function bd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = hc(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of xd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await bo(i, "UpdatePathNode", M(xo)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await Zo(i, "UpdatePathNode", F(Qo)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new E("No overlap between provided private keys and update path");
+	throw new A("No overlap between provided private keys and update path");
 }
-function Vu(e, t) {
+function xd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Hu = P([Us, Du], (e) => [e.wireformat, e.publicMessage]), Uu = P([Us, ml], (e) => [e.wireformat, e.welcome]), Wu = P([Us, _u], (e) => [e.wireformat, e.privateMessage]), Gu = P([Us, jc], (e) => [e.wireformat, e.groupInfo]), Ku = P([Us, ca], (e) => [e.wireformat, e.keyPackage]), qu = (e) => {
+var Sd = L([Sc, sd], (e) => [e.wireformat, e.publicMessage]), Cd = L([Sc, ql], (e) => [e.wireformat, e.welcome]), wd = L([Sc, Zu], (e) => [e.wireformat, e.privateMessage]), Td = L([Sc, ul], (e) => [e.wireformat, e.groupInfo]), Ed = L([Sc, za], (e) => [e.wireformat, e.keyPackage]), Dd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Hu(e);
-		case "mls_welcome": return Uu(e);
-		case "mls_private_message": return Wu(e);
-		case "mls_group_info": return Gu(e);
-		case "mls_key_package": return Ku(e);
+		case "mls_public_message": return Sd(e);
+		case "mls_welcome": return Cd(e);
+		case "mls_private_message": return wd(e);
+		case "mls_group_info": return Td(e);
+		case "mls_key_package": return Ed(e);
 	}
-}, Ju = j(Ws, (e) => {
+}, Od = P(Cc, (e) => {
 	switch (e) {
-		case "mls_public_message": return O(Ou, (t) => ({
+		case "mls_public_message": return j(cd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return O(hl, (t) => ({
+		case "mls_welcome": return j(Jl, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return O(vu, (t) => ({
+		case "mls_private_message": return j(Qu, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return O(Mc, (t) => ({
+		case "mls_group_info": return j(dl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return O(la, (t) => ({
+		case "mls_key_package": return j(Ba, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Yu = M(P([mi, qu], (e) => [e.version, e])), Xu = k([hi, Ju], (e, t) => ({
+}), kd = F(L([Gi, Dd], (e) => [e.version, e])), Ad = M([Ki, Od], (e, t) => ({
 	...t,
 	version: e
-})), Zu = () => "accept";
+})), jd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Qu(e, t, n, r, i = Zu) {
-	if (t.content.epoch < e.groupContext.epoch) throw new w("Cannot process message, epoch too old");
-	let a = await Mu(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function Md(e, t, n, r, i = jd) {
+	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
+	let a = await fd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Xs(a.content.sender)
+				senderLeafIndex: kc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -5903,16 +6483,16 @@ async function Qu(e, t, n, r, i = Zu) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await mu(e, a, a.content.proposal, r.hash),
+			newState: await Ju(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return $u(e, a, "mls_public_message", n, i, r);
+	return Nd(e, a, "mls_public_message", n, i, r);
 }
-async function $u(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new w("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await ou(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function Nd(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Bu(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -5924,10 +6504,10 @@ async function $u(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new w("Cannot verify commit leaf node because no commiter leaf index found");
-		$(await Ql(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), $(await tu(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
+		Mu(await ju(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Mu(await Fu(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new w("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -5941,16 +6521,16 @@ async function $u(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await ed(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Xo(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await hs(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new w("Received content as commit, but not auth");
-	let m = await cu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Vc(h, d, m, s.pskSecret, a.kdf);
-	if (!await Sc(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new En("Could not verify confirmation tag");
-	let _ = await Xc(Z(f.length), g.encryptionSecret, a.kdf), v = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ee = s.selfRemoved ? { kind: "removedFromGroup" } : v === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Pd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [ks(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await Js(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
+	let m = await Hu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await bl(h, d, m, s.pskSecret, a.kdf);
+	if (!await tl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Bn("Could not verify confirmation tag");
+	let _ = await kl(Z(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
-		reinit: v
-	}, [te, ne] = hu(e);
-	yn(d), yn(g.joinerSecret), yn(g.encryptionSecret);
-	let re = [...ne, h];
+		reinit: ee
+	}, [ne, re] = Yu(e);
+	Nn(d), Nn(g.joinerSecret), Nn(g.encryptionSecret);
+	let ie = [...re, h];
 	return {
 		newState: {
 			...e,
@@ -5960,24 +6540,24 @@ async function $u(e, t, n, r, i, a) {
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: te,
+			historicalReceiverData: ne,
 			unappliedProposals: {},
-			groupActiveState: ee
+			groupActiveState: te
 		},
 		actionTaken: c,
-		consumed: re
+		consumed: ie
 	};
 }
-async function ed(e, t, n, r, i, a, o, s) {
+async function Pd(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Ps(n, J(t.leafIndex), e, r.hash), [c, l] = await td(s, i, J(t.leafIndex), {
+		let s = await pc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Fd(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await hs(s, r.hash),
+			treeHash: await Js(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -5987,9 +6567,9 @@ async function ed(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = $o(n, e.leafNode), c = X(s), l = await Ps(t, c, e, r.hash, !0), [u, d] = await td(l, i, c, {
+		let [t, s] = Ms(n, e.leafNode), c = us(s), l = await pc(t, c, e, r.hash, !0), [u, d] = await Fd(l, i, c, {
 			...a,
-			treeHash: await hs(l, r.hash),
+			treeHash: await Js(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -5999,26 +6579,26 @@ async function ed(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function td(e, t, n, r, i, a, o) {
-	let s = await Bu(e, t.privatePath, n, r, i, a, o), c = await wl(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = Tl(t.privatePath, await Dl(c, t.privatePath.leafIndex, o)), u = c[Q(Z(e.length))];
-	if (u === void 0) throw new E("Could not find secret for root");
-	return [l, await K(u, "path", o.kdf)];
+async function Fd(e, t, n, r, i, a, o) {
+	let s = await bd(e, t.privatePath, n, r, i, a, o), c = await ru(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = iu(t.privatePath, await ou(c, t.privatePath.leafIndex, o)), u = c[ps(Z(e.length))];
+	if (u === void 0) throw new A("Could not find secret for root");
+	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var nd = (e) => new Uint8Array(Yu(e));
-function rd(e, t) {
-	let [n, r] = Xu(e, 0) ?? [];
+var Id = (e) => new Uint8Array(kd(e));
+function Ld(e, t) {
+	let [n, r] = Ad(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function id({ credential: e, signaturePublicKey: t }) {
+function Rd({ credential: e, signaturePublicKey: t }) {
 	if (e.credentialType !== "basic") throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: t
 	};
 }
-var ad = class e {
+var zd = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6032,11 +6612,11 @@ var ad = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...id(e.leaf)
+			...Rd(e.leaf)
 		}] : []), this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Rc(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await _l(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6044,8 +6624,8 @@ var ad = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: rd(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await Nu({
+			add: { keyPackage: Ld(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await pd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6054,8 +6634,8 @@ var ad = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: nd(i),
-			welcome: a ? nd({
+			commit: Id(i),
+			welcome: a ? Id({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6064,90 +6644,90 @@ var ad = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = rd(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = Ld(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(r.epoch) !== this.epoch || !Pe(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(r.epoch) !== this.epoch || !Fe(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Qu(this.state, n, jl, this.suite);
+		let { newState: i } = await Md(this.state, n, uu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let a = new e(i, this.suite), { leafIndex: o } = r.sender, [s, c] = [this, a].map((e) => e.leaves.find((e) => e.index === o));
-		if (!s || !c || !Pe(s.credential, c.credential) || !Pe(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
+		if (!s || !c || !Fe(s.credential, c.credential) || !Fe(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
 		return a;
 	}
 	erase() {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function od(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await da(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Bd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Ha(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), id(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Rd(e.leafNode);
 }
-async function sd() {
-	let e = await Fn();
+async function Vd() {
+	let e = await Yn();
 	return {
 		async newApplicant(t) {
-			let n = await e.signature.keygen(), { publicPackage: r, privatePackage: i } = await pa({
+			let n = await e.signature.keygen(), { publicPackage: r, privatePackage: i } = await Wa({
 				credentialType: "basic",
 				identity: await t(n.publicKey)
 			}, {
 				versions: ["mls10"],
-				ciphersuites: [An],
+				ciphersuites: [Wn],
 				extensions: [],
 				proposals: [],
 				credentials: ["basic"]
-			}, Ni, [], n, e);
+			}, ua, [], n, e);
 			return {
-				keyPackage: nd({
+				keyPackage: Id({
 					version: "mls10",
 					wireformat: "mls_key_package",
 					keyPackage: r
 				}),
-				createGroup: async (t) => new ad(await du(t, r, i, [], e), e),
-				join: async (t) => new ad(await lu(rd(t, "mls_welcome").welcome, r, i, jl, e), e)
+				createGroup: async (t) => new zd(await Gu(t, r, i, [], e), e),
+				join: async (t) => new zd(await Uu(Ld(t, "mls_welcome").welcome, r, i, uu, e), e)
 			};
 		},
-		inspect: async (t) => od(rd(t, "mls_key_package").keyPackage, e)
+		inspect: async (t) => Bd(Ld(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var cd;
-function ld() {
-	return cd ??= ud().catch((e) => (y("e2ee unsupported", String(e)), cd = void 0, null)), cd;
+var Hd;
+function Ud() {
+	return Hd ??= Wd().catch((e) => (v("e2ee unsupported", String(e)), Hd = void 0, null)), Hd;
 }
-async function ud() {
+async function Wd() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await sd();
-		return await e.inspect((await e.newApplicant(async () => je("self-test"))).keyPackage), e;
-	})(), Sr()]);
+		let e = await Vd();
+		return await e.inspect((await e.newApplicant(async () => y("self-test"))).keyPackage), e;
+	})(), Zr()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: xr
+		createFrames: Xr
 	};
 }
 // src/signaling.ts
-var dd = /* @__PURE__ */ new Map([
-	[$n.takenOver, "replaced"],
-	[$n.violation, "refused"],
-	[$n.removed, "removed"],
-	[$n.expired, "expired"],
-	[$n.goingAway, "expired"]
-]), fd = 6e3, pd = 3e3, md = 64, hd = [
+var Gd = /* @__PURE__ */ new Map([
+	[Or.takenOver, "replaced"],
+	[Or.violation, "refused"],
+	[Or.removed, "removed"],
+	[Or.expired, "expired"],
+	[Or.goingAway, "expired"]
+]), Kd = 6e3, qd = 3e3, Jd = 64, Yd = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], gd = /* @__PURE__ */ new Set([
+], Xd = /* @__PURE__ */ new Set([
 	"internal",
 	"rate_limited",
 	"too_many"
 ]);
-function _d(e, t) {
-	let n = hd[Math.min(e, hd.length - 1)] ?? 0;
+function Zd(e, t) {
+	let n = Yd[Math.min(e, Yd.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-var vd = class {
+var Qd = class {
 	url;
 	handler;
 	random;
@@ -6200,7 +6780,7 @@ var vd = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= md) {
+			if (this.pending.size >= Jd) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6216,7 +6796,7 @@ var vd = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(pd);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(qd);
 	}
 	drop() {
 		this.state === "open" && this.dropped(0);
@@ -6237,16 +6817,16 @@ var vd = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Zn);
+			t = new WebSocket(this.url, Er);
 		} catch {
 			e.failed(0);
 			return;
 		}
 		this.socket = t;
 		let n = (t, n) => {
-			y("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+			v("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		};
-		this.attemptTimer = setTimeout(() => n("timeout", 0), fd), t.onopen = () => e.opened(t), t.onmessage = (e) => {
+		this.attemptTimer = setTimeout(() => n("timeout", 0), Kd), t.onopen = () => e.opened(t), t.onmessage = (e) => {
 			let t = this.receive(String(e.data));
 			t !== "" && n(t, 0);
 		}, t.onclose = (e) => n("closed", e.code);
@@ -6264,14 +6844,14 @@ var vd = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = dd.get(e);
+		let t = Gd.get(e);
 		if (t) return this.end(t);
 		this.state = "resuming", this.droppedAt = Date.now(), this.attempt = 0, this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, _d(this.attempt++, this.random));
+		let n = Math.max(e, Zd(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -6283,12 +6863,12 @@ var vd = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), y("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), v("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						y("resume refused", e.code), this.detach(1e3), gd.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						v("resume refused", e.code), this.detach(1e3), Xd.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -6300,7 +6880,7 @@ var vd = class {
 				}));
 			},
 			failed: (e) => {
-				let t = dd.get(e);
+				let t = Gd.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -6352,7 +6932,7 @@ var vd = class {
 			this.pending.delete(t), this.socket === n && this.dropped(0);
 		}, e);
 	}
-}, yd = 1e4, bd = 100, xd = class {
+}, $d = 1e4, ef = 100, tf = class {
 	url;
 	name;
 	hooks;
@@ -6388,7 +6968,7 @@ var vd = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Zn);
+		let t = new WebSocket(this.url, Er);
 		this.socket = t, t.onopen = () => t.send(JSON.stringify({
 			id: 1,
 			type: "knock",
@@ -6404,17 +6984,17 @@ var vd = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, yd);
+		}, $d);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "lobby" && (y("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
+		this.tries = 0, e.type === "lobby" && (v("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= bd) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, _d(this.tries++, Math.random)));
+			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= ef) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Zd(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -6425,21 +7005,21 @@ var vd = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Sd = {
+}, nf = {
 	width: 1280,
 	height: 720
-}, Cd = [
+}, rf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function wd(e) {
+function af(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Td(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Sd, o = Math.min(t, Cd.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function of(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : nf, o = Math.min(t, rf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = wd(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = af(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -6449,7 +7029,7 @@ function Td(e, t, n, r = t) {
 	});
 }
 // src/peer.ts
-var Ed = class {
+var sf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -6465,10 +7045,10 @@ var Ed = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && br
+			...t.frames && Yr
 		}), this.pc.oniceconnectionstatechange = () => {
-			y("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
-		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => y("connection", this.pc.connectionState);
+			v("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => v("connection", this.pc.connectionState);
 	}
 	async answer(e) {
 		let t = "";
@@ -6525,7 +7105,7 @@ var Ed = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Td(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = of(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -6535,14 +7115,14 @@ var Ed = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			y("setParameters refused", String(e));
+			v("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Dd = 12e3, Od = 5e3, kd = 6, Ad = class {
+}, cf = 12e3, lf = 5e3, uf = 6, df = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -6556,7 +7136,7 @@ var Ed = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Dd);
+				this.wasConnected || this.later(cf);
 				break;
 			case "connected":
 			case "completed":
@@ -6579,26 +7159,26 @@ var Ed = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, y("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Od);
+		this.asking || this.stopped || (this.asking = !0, v("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(lf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > kd ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > uf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, jd = {
+}, ff = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Md = 200, Nd = 1e3, Pd = 16;
-function Fd(e, t) {
+}, pf = 200, mf = 1e3, hf = 16;
+function gf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? jd);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? ff);
 	return n;
 }
-var Id = class {
+var _f = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -6614,7 +7194,7 @@ var Id = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Md - performance.now() : Md);
+		this.schedule(n ? this.sentAt + pf - performance.now() : pf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -6622,7 +7202,7 @@ var Id = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Ld(t, n), i = this.told.get(t);
+			let r = vf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -6634,21 +7214,21 @@ var Id = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Qn.tracksPerRequest) {
-			let n = e.slice(t, t + Qn.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Dr.tracksPerRequest) {
+			let n = e.slice(t, t + Dr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
 	}
 	failed(e, t) {
-		if (y("view failed", t.code), t.code !== "session_gone") {
+		if (v("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Nd);
+			this.schedule(t.retryAfterMs || mf);
 		}
 	}
 };
-function Ld(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Pd) * Pd, Qn.viewPixels), a = {
+function vf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / hf) * hf, Dr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -6656,7 +7236,7 @@ function Ld(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Rd = {
+var yf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -6666,7 +7246,7 @@ var Rd = {
 	raised() {},
 	role() {},
 	moved() {}
-}, zd = 1, Bd = 4e3, Vd = 3e5, Hd = 3, Ud = /* @__PURE__ */ new Set([
+}, bf = 1, xf = 4e3, Sf = 3e5, Cf = 3, wf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -6679,7 +7259,7 @@ var Rd = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Wd = class {
+]), Tf = class {
 	store;
 	publishing;
 	sinks;
@@ -6714,7 +7294,7 @@ var Rd = {
 		}
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new xd(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new tf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -6732,10 +7312,10 @@ var Rd = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), ld()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Ud()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new vd(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Qd(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -6747,7 +7327,7 @@ var Rd = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: zd }
+			...c && { e2ee: bf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -6767,10 +7347,10 @@ var Rd = {
 		let n = 0;
 		do
 			await this.need().request("admit", {
-				knocks: e.slice(n, n + Qn.tracksPerRequest),
+				knocks: e.slice(n, n + Dr.tracksPerRequest),
 				refuse: t
 			});
-		while ((n += Qn.tracksPerRequest) < e.length);
+		while ((n += Dr.tracksPerRequest) < e.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -6847,11 +7427,11 @@ var Rd = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		y("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Id((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Ad({
+		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new _f((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new df({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Hd ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Cf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -6861,7 +7441,7 @@ var Rd = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Ed(t.iceServers, {
+		let c = new sf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -6875,7 +7455,7 @@ var Rd = {
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: f(a)
+			update: m(a)
 		}), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, t),
 			mute: (t, n) => e.request("mute", {
@@ -6889,11 +7469,12 @@ var Rd = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new mr(t, this.store, n, {
+		return new Ur(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
+			identity: this.entry.identity,
 			started: () => this.subscribe(),
 			failed: (t) => {
-				y("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				v("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -6907,13 +7488,13 @@ var Rd = {
 				this.answer(e);
 				return;
 			case "media":
-				y("media", e.state), this.recovery?.server(e.state);
+				v("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				y("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				v("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
 				e.participant.broadcast || this.hooks.came(e.participant.name);
@@ -6937,11 +7518,11 @@ var Rd = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Bd);
+				}), xf);
 				return;
 			}
 			case "moved":
-				y("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
+				v("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), this.hooks.role(e.role);
@@ -6968,7 +7549,7 @@ var Rd = {
 		this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => y("no history", a(e).code));
+		}), (e) => v("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -6977,36 +7558,36 @@ var Rd = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			y("offer", e.number);
+			v("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), y("answered", e.number);
+				}), v("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				y("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				v("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(Fd(this.store.get(), this.sizes));
+		this.views?.show(gf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(le(this.store.get()));
+			let t = new Set(fe(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Qn.tracksPerRequest) {
-				let r = n.slice(t, t + Qn.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Dr.tracksPerRequest) {
+				let r = n.slice(t, t + Dr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (y("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (v("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -7032,7 +7613,7 @@ var Rd = {
 		}), e === "open" && this.hooks.back();
 	}
 	lost(e) {
-		switch (y("session lost", e), e) {
+		switch (v("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -7054,7 +7635,7 @@ var Rd = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Vd, o = e;
+		let i = Date.now() + Sf, o = e;
 		for (let e = 0;; e++) {
 			if (await new Promise((e) => setTimeout(e, o)), t !== this.stay) return;
 			try {
@@ -7063,9 +7644,9 @@ var Rd = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = a(n);
-				if (y("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (Ud.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
-				o = Math.max(r.retryAfterMs, _d(e, Math.random));
+				if (v("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
+				if (wf.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
+				o = Math.max(r.retryAfterMs, Zd(e, Math.random));
 			}
 		}
 	}
@@ -7082,12 +7663,12 @@ var Rd = {
 	tearDown() {
 		this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Gd = {
+}, Ef = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Kd(e, t) {
-	for (let n of (t && Gd[e]) ?? []) {
+async function Df(e, t) {
+	for (let n of (t && Ef[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7108,7 +7689,7 @@ async function Kd(e, t) {
 	return "";
 }
 // src/store.ts
-function qd(e, t) {
+function Of(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7126,7 +7707,7 @@ function qd(e, t) {
 	};
 }
 // src/ui/picture.ts
-var Jd = class {
+var kf = class {
 	video;
 	live;
 	shown = "";
@@ -7135,17 +7716,17 @@ var Jd = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Yd(this.video, null), !n)) return;
-		Yd(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Af(this.video, null), !n)) return;
+		Af(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Yd(e, t) {
+function Af(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var Xd = class {
+var jf = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -7223,7 +7804,7 @@ var Xd = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Zd(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Mf(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -7236,7 +7817,7 @@ var Xd = class {
 		this.changed(e);
 	}
 };
-function Zd({ video: e, width: t, height: n }) {
+function Mf({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -7247,22 +7828,1179 @@ function Zd({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var Qd = !1, $d = null, ef = !1;
-function tf(e) {
-	Qd !== e && (Qd = e, nf());
+var Nf = !1, Pf = null, Ff = !1;
+function If(e) {
+	Nf !== e && (Nf = e, Lf());
 }
-async function nf() {
-	ef || (Qd ? $d || document.hidden || !("wakeLock" in navigator) || (ef = !0, $d = await navigator.wakeLock.request("screen").catch(() => null), ef = !1, $d?.addEventListener("release", () => {
-		$d = null;
-	}), Qd || await nf()) : (await $d?.release().catch(() => void 0), $d = null));
+async function Lf() {
+	Ff || (Nf ? Pf || document.hidden || !("wakeLock" in navigator) || (Ff = !0, Pf = await navigator.wakeLock.request("screen").catch(() => null), Ff = !1, Pf?.addEventListener("release", () => {
+		Pf = null;
+	}), Nf || await Lf()) : (await Pf?.release().catch(() => void 0), Pf = null));
 }
-document.addEventListener("visibilitychange", () => void nf());
+document.addEventListener("visibilitychange", () => void Lf());
+// node_modules/@noble/hashes/utils.js
+function Rf(e) {
+	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
+}
+function zf(e, t = "") {
+	if (!Number.isSafeInteger(e) || e < 0) {
+		let n = t && `"${t}" `;
+		throw Error(`${n}expected integer >= 0, got ${e}`);
+	}
+}
+function Bf(e, t, n = "") {
+	let r = Rf(e), i = e?.length, a = t !== void 0;
+	if (!r || a && i !== t) {
+		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
+		throw Error(o + "expected Uint8Array" + s + ", got " + c);
+	}
+	return e;
+}
+function Vf(e) {
+	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
+	zf(e.outputLen), zf(e.blockLen);
+}
+function Hf(e, t = !0) {
+	if (e.destroyed) throw Error("Hash instance has been destroyed");
+	if (t && e.finished) throw Error("Hash#digest() has already been called");
+}
+function Uf(e, t) {
+	Bf(e, void 0, "digestInto() output");
+	let n = t.outputLen;
+	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
+}
+function Wf(e) {
+	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
+}
+function Gf(...e) {
+	for (let t = 0; t < e.length; t++) e[t].fill(0);
+}
+function Kf(e) {
+	return new DataView(e.buffer, e.byteOffset, e.byteLength);
+}
+function qf(e, t) {
+	return e << 32 - t | e >>> t;
+}
+var Jf = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Yf(e) {
+	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
+}
+function Xf(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Yf(e[t]);
+	return e;
+}
+var Zf = Jf ? (e) => e : Xf;
+function Qf(e, t = {}) {
+	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
+	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
+}
+var $f = (e) => ({ oid: Uint8Array.from([
+	6,
+	9,
+	96,
+	134,
+	72,
+	1,
+	101,
+	3,
+	4,
+	2,
+	e
+]) }), ep = class {
+	oHash;
+	iHash;
+	blockLen;
+	outputLen;
+	finished = !1;
+	destroyed = !1;
+	constructor(e, t) {
+		if (Vf(e), Bf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
+		let n = this.blockLen, r = new Uint8Array(n);
+		r.set(t.length > n ? e.create().update(t).digest() : t);
+		for (let e = 0; e < r.length; e++) r[e] ^= 54;
+		this.iHash.update(r), this.oHash = e.create();
+		for (let e = 0; e < r.length; e++) r[e] ^= 106;
+		this.oHash.update(r), Gf(r);
+	}
+	update(e) {
+		return Hf(this), this.iHash.update(e), this;
+	}
+	digestInto(e) {
+		Hf(this), Bf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+	}
+	digest() {
+		let e = new Uint8Array(this.oHash.outputLen);
+		return this.digestInto(e), e;
+	}
+	_cloneInto(e) {
+		e ||= Object.create(Object.getPrototypeOf(this), {});
+		let { oHash: t, iHash: n, finished: r, destroyed: i, blockLen: a, outputLen: o } = this;
+		return e = e, e.finished = r, e.destroyed = i, e.blockLen = a, e.outputLen = o, e.oHash = t._cloneInto(e.oHash), e.iHash = n._cloneInto(e.iHash), e;
+	}
+	clone() {
+		return this._cloneInto();
+	}
+	destroy() {
+		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
+	}
+}, tp = (e, t, n) => new ep(e, t).update(n).digest();
+tp.create = (e, t) => new ep(e, t);
+// node_modules/@noble/hashes/hkdf.js
+function np(e, t, n) {
+	return Vf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), tp(e, n, t);
+}
+var rp = /* @__PURE__ */ Uint8Array.of(0), ip = /* @__PURE__ */ Uint8Array.of();
+function ap(e, t, n, r = 32) {
+	Vf(e), zf(r, "length");
+	let i = e.outputLen;
+	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
+	let a = Math.ceil(r / i);
+	n === void 0 ? n = ip : Bf(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = tp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) rp[0] = e + 1, c.update(e === 0 ? ip : l).update(n).update(rp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Gf(l, rp), o.slice(0, r);
+}
+// node_modules/@noble/hashes/_md.js
+function op(e, t, n) {
+	return e & t ^ ~e & n;
+}
+function sp(e, t, n) {
+	return e & t ^ e & n ^ t & n;
+}
+var cp = class {
+	blockLen;
+	outputLen;
+	padOffset;
+	isLE;
+	buffer;
+	view;
+	finished = !1;
+	length = 0;
+	pos = 0;
+	destroyed = !1;
+	constructor(e, t, n, r) {
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Kf(this.buffer);
+	}
+	update(e) {
+		Hf(this), Bf(e);
+		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
+		for (let a = 0; a < i;) {
+			let o = Math.min(r - this.pos, i - a);
+			if (o === r) {
+				let t = Kf(e);
+				for (; r <= i - a; a += r) this.process(t, a);
+			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
+		}
+		return this.length += e.length, this.roundClean(), this;
+	}
+	digestInto(e) {
+		Hf(this), Uf(e, this), this.finished = !0;
+		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
+		t[a++] = 128, Gf(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		for (let e = a; e < r; e++) t[e] = 0;
+		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
+		let o = Kf(e), s = this.outputLen;
+		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
+		let c = s / 4, l = this.get();
+		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
+		for (let e = 0; e < c; e++) o.setUint32(4 * e, l[e], i);
+	}
+	digest() {
+		let { buffer: e, outputLen: t } = this;
+		this.digestInto(e);
+		let n = e.slice(0, t);
+		return this.destroy(), n;
+	}
+	_cloneInto(e) {
+		e ||= new this.constructor(), e.set(...this.get());
+		let { blockLen: t, buffer: n, length: r, finished: i, destroyed: a, pos: o } = this;
+		return e.destroyed = a, e.finished = i, e.length = r, e.pos = o, r % t && e.buffer.set(n), e;
+	}
+	clone() {
+		return this._cloneInto();
+	}
+}, lp = /* @__PURE__ */ Uint32Array.from([
+	1779033703,
+	3144134277,
+	1013904242,
+	2773480762,
+	1359893119,
+	2600822924,
+	528734635,
+	1541459225
+]), up = /* @__PURE__ */ BigInt(2 ** 32 - 1), dp = /* @__PURE__ */ BigInt(32);
+function fp(e, t = !1) {
+	return t ? {
+		h: Number(e & up),
+		l: Number(e >> dp & up)
+	} : {
+		h: Number(e >> dp & up) | 0,
+		l: Number(e & up) | 0
+	};
+}
+function pp(e, t = !1) {
+	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
+	for (let a = 0; a < n; a++) {
+		let { h: n, l: o } = fp(e[a], t);
+		[r[a], i[a]] = [n, o];
+	}
+	return [r, i];
+}
+var mp = (e, t, n) => e << n | t >>> 32 - n, hp = (e, t, n) => t << n | e >>> 32 - n, gp = (e, t, n) => t << n - 32 | e >>> 64 - n, _p = (e, t, n) => e << n - 32 | t >>> 64 - n, vp = /* @__PURE__ */ Uint32Array.from([
+	1116352408,
+	1899447441,
+	3049323471,
+	3921009573,
+	961987163,
+	1508970993,
+	2453635748,
+	2870763221,
+	3624381080,
+	310598401,
+	607225278,
+	1426881987,
+	1925078388,
+	2162078206,
+	2614888103,
+	3248222580,
+	3835390401,
+	4022224774,
+	264347078,
+	604807628,
+	770255983,
+	1249150122,
+	1555081692,
+	1996064986,
+	2554220882,
+	2821834349,
+	2952996808,
+	3210313671,
+	3336571891,
+	3584528711,
+	113926993,
+	338241895,
+	666307205,
+	773529912,
+	1294757372,
+	1396182291,
+	1695183700,
+	1986661051,
+	2177026350,
+	2456956037,
+	2730485921,
+	2820302411,
+	3259730800,
+	3345764771,
+	3516065817,
+	3600352804,
+	4094571909,
+	275423344,
+	430227734,
+	506948616,
+	659060556,
+	883997877,
+	958139571,
+	1322822218,
+	1537002063,
+	1747873779,
+	1955562222,
+	2024104815,
+	2227730452,
+	2361852424,
+	2428436474,
+	2756734187,
+	3204031479,
+	3329325298
+]), yp = /* @__PURE__ */ new Uint32Array(64), bp = class extends cp {
+	constructor(e) {
+		super(64, e, 8, !1);
+	}
+	get() {
+		let { A: e, B: t, C: n, D: r, E: i, F: a, G: o, H: s } = this;
+		return [
+			e,
+			t,
+			n,
+			r,
+			i,
+			a,
+			o,
+			s
+		];
+	}
+	set(e, t, n, r, i, a, o, s) {
+		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
+	}
+	process(e, t) {
+		for (let n = 0; n < 16; n++, t += 4) yp[n] = e.getUint32(t, !1);
+		for (let e = 16; e < 64; e++) {
+			let t = yp[e - 15], n = yp[e - 2], r = qf(t, 7) ^ qf(t, 18) ^ t >>> 3, i = qf(n, 17) ^ qf(n, 19) ^ n >>> 10;
+			yp[e] = i + yp[e - 7] + r + yp[e - 16] | 0;
+		}
+		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
+		for (let e = 0; e < 64; e++) {
+			let t = qf(o, 6) ^ qf(o, 11) ^ qf(o, 25), u = l + t + op(o, s, c) + vp[e] + yp[e] | 0, d = (qf(n, 2) ^ qf(n, 13) ^ qf(n, 22)) + sp(n, r, i) | 0;
+			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
+		}
+		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
+	}
+	roundClean() {
+		Gf(yp);
+	}
+	destroy() {
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Gf(this.buffer);
+	}
+}, xp = class extends bp {
+	A = lp[0] | 0;
+	B = lp[1] | 0;
+	C = lp[2] | 0;
+	D = lp[3] | 0;
+	E = lp[4] | 0;
+	F = lp[5] | 0;
+	G = lp[6] | 0;
+	H = lp[7] | 0;
+	constructor() {
+		super(32);
+	}
+}, Sp = /* @__PURE__ */ Qf(() => new xp(), /* @__PURE__ */ $f(1)), { subtle: Cp } = crypto, Q = {
+	boolean: 1,
+	integer: 2,
+	bits: 3,
+	octets: 4,
+	oid: 6,
+	sequence: 48,
+	utcTime: 23,
+	time: 24,
+	version: 160,
+	extensions: 163,
+	email: 129,
+	dns: 130,
+	uri: 134,
+	address: 135,
+	permitted: 160,
+	excluded: 161
+};
+function wp(e) {
+	let t = [];
+	for (let n = 0; n < e.length;) {
+		let r = n, i = e[n++], a = e[n++] ?? 128;
+		if (a >= 128) {
+			let t = a & 127;
+			if (t < 1 || t > 3) throw w();
+			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
+		}
+		if (n + a > e.length) throw w();
+		t.push({
+			tag: i,
+			whole: e.slice(r, n + a),
+			content: e.slice(n, n + a)
+		}), n += a;
+	}
+	return t;
+}
+function $(e, t) {
+	return wp(Tp(e, t));
+}
+function Tp(e, t) {
+	if (e?.tag !== t) throw w();
+	return e.content;
+}
+function Ep(e) {
+	let t = [], n = 0;
+	for (let r of Tp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	return t.join(".");
+}
+var Dp = (e) => String.fromCharCode(...e);
+function Op(e) {
+	let t = Dp(Tp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw w();
+	let [i = 0, a = 0, o, s, c, l] = r;
+	return Date.UTC(i, a - 1, o, s, c, l);
+}
+var kp = {
+	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
+	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
+	"1.3.101.112": "Ed25519",
+	"1.2.840.113549.1.1.11": "RSA SHA-256"
+}, Ap = {
+	"1.2.840.10045.3.1.7": "P-256",
+	"1.3.132.0.34": "P-384"
+};
+function jp(e) {
+	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Ep(t), i = r === "1.2.840.10045.2.1" ? Ap[Ep(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
+	if (!e || !i) throw w();
+	return {
+		spki: e.whole,
+		kind: i
+	};
+}
+function Mp(e, t) {
+	return $(e, Q.sequence).flatMap((e) => wp(e.content).flatMap((n) => {
+		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
+			Q.email,
+			Q.dns,
+			Q.uri,
+			Q.address
+		].includes(r.tag);
+		if (!a && t) throw w();
+		return a ? [{
+			permitted: e.tag === Q.permitted,
+			kind: r.tag,
+			base: Dp(r.content).toLowerCase()
+		}] : [];
+	}));
+}
+function Np(e, { names: t, others: n }) {
+	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
+	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
+}
+function Pp(e) {
+	let t = wp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
+	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw w();
+	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
+		names: [],
+		others: [],
+		limits: [],
+		authority: !1,
+		below: Infinity,
+		server: !0
+	}, h = u.find((e) => e.tag === Q.extensions);
+	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
+		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = wp(Tp(t[n ? 2 : 1], Q.octets));
+		switch (Ep(t[0])) {
+			case "2.5.29.17": {
+				let e = $(r, Q.sequence);
+				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Dp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
+				break;
+			}
+			case "2.5.29.19": {
+				let [e, t] = $(r, Q.sequence);
+				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Tp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
+				break;
+			}
+			case "2.5.29.37":
+				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Ep(e)));
+				break;
+			case "2.5.29.15":
+				p = !!((Tp(r, Q.bits)[1] ?? 0) & 4);
+				break;
+			case "2.5.29.30":
+				m.limits = Mp(r, n);
+				break;
+			default: if (n) throw w();
+		}
+	}
+	if (!o || !c) throw w();
+	return {
+		der: e,
+		...m,
+		authority: m.authority && p,
+		from: Op(d),
+		until: Op(f),
+		publicKey: jp(l),
+		issuer: o.whole,
+		subject: c.whole,
+		signed: n.whole,
+		scheme: kp[Ep($(r, Q.sequence)[0])] ?? null,
+		signature: Tp(i, Q.bits).slice(1)
+	};
+}
+function Fp(e, t) {
+	let n = new Uint8Array(2 * t);
+	return $(wp(e)[0], Q.sequence).forEach((e, r) => {
+		let i = Tp(e, Q.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw w();
+		n.set(a, (r + 1) * t - a.length);
+	}), n;
+}
+async function Ip(e, t, n, r) {
+	let [i = "", a = ""] = t.split(" ");
+	if (i === "ECDSA") {
+		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
+		let t = await Cp.importKey("spki", e.spki, {
+			name: i,
+			namedCurve: e.kind
+		}, !1, ["verify"]);
+		return Cp.verify({
+			name: i,
+			hash: a
+		}, t, Fp(r, e.kind === "P-256" ? 32 : 48), n);
+	}
+	if (i === "Ed25519") return e.kind === i && Cp.verify(i, await Cp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
+	if (e.kind !== "RSA") return !1;
+	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Cp.importKey("spki", e.spki, {
+		name: o,
+		hash: a
+	}, !1, ["verify"]);
+	return Cp.verify({
+		name: o,
+		saltLength: 32
+	}, s, r, n);
+}
+var Lp = {
+	"P-256": "ECDSA SHA-256",
+	"P-384": "ECDSA SHA-384",
+	Ed25519: "Ed25519",
+	RSA: "RSA-PSS SHA-256"
+};
+function Rp(e, t, n) {
+	return Ip(e.publicKey, Lp[e.publicKey.kind], t, n);
+}
+async function zp(e, t, n) {
+	let [r, ...i] = e.map(Pp), a = t.map(Pp), o = (e) => n >= e.from && n <= e.until;
+	if (!r?.server || !o(r)) return null;
+	let s = r;
+	for (let t = 0; t <= e.length; t++) {
+		let e = s;
+		if (a.some((t) => Fe(t.der, e.der))) return r;
+		let n;
+		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Fe(s.subject, e.issuer) || !e.scheme || !Np(s, r) || await Ip(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
+		if (!n) return null;
+		s = n;
+	}
+	return null;
+}
+// src/account/hpke.ts
+var Bp = new Gt(), Vp = new Kt();
+async function Hp(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Gp(e, t, a, i).createSenderContext({
+		recipientPublicKey: Wp,
+		info: r
+	});
+	return a.fill(0), {
+		enc: i,
+		context: Kp(o)
+	};
+}
+async function Up(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Gp(e, t, a, r).createRecipientContext({
+		recipientKey: Wp,
+		enc: r,
+		info: i
+	});
+	return a.fill(0), Kp(o);
+}
+var Wp = {};
+function Gp({ id: e }, t, n, r) {
+	return new xn({
+		kem: {
+			id: e,
+			encap: async () => ({
+				sharedSecret: n.buffer,
+				enc: r.buffer
+			}),
+			decap: async () => n.buffer
+		},
+		kdf: new Cn(),
+		aead: t
+	});
+}
+function Kp(e) {
+	return {
+		seal: async (t) => new Uint8Array(await e.seal(t)),
+		open: async (t) => new Uint8Array(await e.open(t)),
+		export: async (t, n) => new Uint8Array(await e.export(y(t), n))
+	};
+}
+// node_modules/@noble/hashes/sha3.js
+var qp = BigInt(0), Jp = BigInt(1), Yp = BigInt(2), Xp = BigInt(7), Zp = BigInt(256), Qp = BigInt(113), $p = [], em = [], tm = [];
+for (let e = 0, t = Jp, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], $p.push(2 * (5 * r + n)), em.push((e + 1) * (e + 2) / 2 % 64);
+	let i = qp;
+	for (let e = 0; e < 7; e++) t = (t << Jp ^ (t >> Xp) * Qp) % Zp, t & Yp && (i ^= Jp << (Jp << BigInt(e)) - Jp);
+	tm.push(i);
+}
+var nm = pp(tm, !0), rm = nm[0], im = nm[1], am = (e, t, n) => n > 32 ? gp(e, t, n) : mp(e, t, n), om = (e, t, n) => n > 32 ? _p(e, t, n) : hp(e, t, n);
+function sm(e, t = 24) {
+	let n = /* @__PURE__ */ new Uint32Array(10);
+	for (let r = 24 - t; r < 24; r++) {
+		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
+		for (let t = 0; t < 10; t += 2) {
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = am(a, o, 1) ^ n[r], c = om(a, o, 1) ^ n[r + 1];
+			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
+		}
+		let t = e[2], i = e[3];
+		for (let n = 0; n < 24; n++) {
+			let r = em[n], a = am(t, i, r), o = om(t, i, r), s = $p[n];
+			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
+		}
+		for (let t = 0; t < 50; t += 10) {
+			for (let r = 0; r < 10; r++) n[r] = e[t + r];
+			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
+		}
+		e[0] ^= rm[r], e[1] ^= im[r];
+	}
+	Gf(n);
+}
+var cm = class e {
+	state;
+	pos = 0;
+	posOut = 0;
+	finished = !1;
+	state32;
+	destroyed = !1;
+	blockLen;
+	suffix;
+	outputLen;
+	enableXOF = !1;
+	rounds;
+	constructor(e, t, n, r = !1, i = 24) {
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, zf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Wf(this.state);
+	}
+	clone() {
+		return this._cloneInto();
+	}
+	keccak() {
+		Zf(this.state32), sm(this.state32, this.rounds), Zf(this.state32), this.posOut = 0, this.pos = 0;
+	}
+	update(e) {
+		Hf(this), Bf(e);
+		let { blockLen: t, state: n } = this, r = e.length;
+		for (let i = 0; i < r;) {
+			let a = Math.min(t - this.pos, r - i);
+			for (let t = 0; t < a; t++) n[this.pos++] ^= e[i++];
+			this.pos === t && this.keccak();
+		}
+		return this;
+	}
+	finish() {
+		if (this.finished) return;
+		this.finished = !0;
+		let { state: e, suffix: t, pos: n, blockLen: r } = this;
+		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
+	}
+	writeInto(e) {
+		Hf(this, !1), Bf(e), this.finish();
+		let t = this.state, { blockLen: n } = this;
+		for (let r = 0, i = e.length; r < i;) {
+			this.posOut >= n && this.keccak();
+			let a = Math.min(n - this.posOut, i - r);
+			e.set(t.subarray(this.posOut, this.posOut + a), r), this.posOut += a, r += a;
+		}
+		return e;
+	}
+	xofInto(e) {
+		if (!this.enableXOF) throw Error("XOF is not possible for this instance");
+		return this.writeInto(e);
+	}
+	xof(e) {
+		return zf(e), this.xofInto(new Uint8Array(e));
+	}
+	digestInto(e) {
+		if (Uf(e, this), this.finished) throw Error("digest() was already called");
+		return this.writeInto(e), this.destroy(), e;
+	}
+	digest() {
+		return this.digestInto(new Uint8Array(this.outputLen));
+	}
+	destroy() {
+		this.destroyed = !0, Gf(this.state);
+	}
+	_cloneInto(t) {
+		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
+		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
+	}
+}, lm = /* @__PURE__ */ ((e, t, n, r = {}) => Qf(() => new cm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ $f(8)), { subtle: um } = crypto, dm = um, fm = { name: "ML-KEM-768" }, pm = "raw-public", mm = async (e, t) => new Uint8Array(await um.deriveBits({
+	name: "X25519",
+	public: t
+}, e, 256)), hm = async (e, t = "raw") => new Uint8Array(await um.exportKey(t, e)), gm = new Sn(), _m = {
+	id: gm.id,
+	async generate() {
+		let e = await um.generateKey({
+			name: "ECDH",
+			namedCurve: "P-256"
+		}, !1, ["deriveBits"]);
+		return vm(e.privateKey, await hm(e.publicKey));
+	},
+	async encapsulate(e) {
+		let { enc: t, sharedSecret: n } = await gm.encap({ recipientPublicKey: await ym(e) });
+		return {
+			enc: new Uint8Array(t),
+			secret: new Uint8Array(n)
+		};
+	}
+};
+function vm(e, t) {
+	return {
+		publicKey: t,
+		async decapsulate(n) {
+			let r = {
+				privateKey: e,
+				publicKey: await ym(t)
+			};
+			return new Uint8Array(await gm.decap({
+				enc: n,
+				recipientKey: r
+			}).catch(() => {
+				throw w();
+			}));
+		}
+	};
+}
+var ym = (e) => gm.deserializePublicKey(e).catch(() => {
+	throw w();
+}), bm = 1184, xm = 1088, Sm = {
+	id: 25722,
+	async generate() {
+		let [e, t] = await Promise.all([um.generateKey(fm, !1, ["encapsulateBits", "decapsulateBits"]), um.generateKey("X25519", !1, ["deriveBits"])]);
+		return Cm(async (t) => new Uint8Array(await dm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await hm(e.publicKey, pm), await hm(t.publicKey)));
+	},
+	async encapsulate(e) {
+		if (e.length !== 1216) throw w();
+		let t = e.slice(bm), [n, r, i] = await Promise.all([
+			um.importKey(pm, e.slice(0, bm), fm, !0, ["encapsulateBits"]).catch(() => {
+				throw w();
+			}),
+			um.importKey("raw", t, "X25519", !0, []),
+			um.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await dm.encapsulateBits("ML-KEM-768", n), s = await hm(i.publicKey), c = wm(new Uint8Array(a), await mm(i.privateKey, r), s, t);
+		return {
+			enc: b(new Uint8Array(o), s),
+			secret: c
+		};
+	}
+};
+function Cm(e, t, n) {
+	return {
+		publicKey: n,
+		async decapsulate(r) {
+			if (r.length !== 1120) throw w();
+			let i = r.slice(xm), a = await um.importKey("raw", i, "X25519", !0, []);
+			return wm(await e(r.slice(0, xm)), await mm(t, a), i, n.slice(bm));
+		}
+	};
+}
+function wm(e, t, n, r) {
+	let i = b(e, t, n, r, y("\\.//^\\")), a = lm(i);
+	for (let n of [
+		e,
+		t,
+		i
+	]) n.fill(0);
+	return a;
+}
+var Tm;
+function Em() {
+	return Tm ??= Sm.generate().then(() => !0, () => !1), Tm;
+}
+// src/account/channel.ts
+var { subtle: Dm } = crypto, Om = {
+	identify: 1,
+	identity: 2,
+	open: 3,
+	accept: 4,
+	data: 5,
+	reset: 6
+}, km = {
+	unknown: 1,
+	identity: 2,
+	version: 3,
+	refused: 4,
+	expired: 5,
+	busy: 6
+}, Am = 1, jm = 204800, Mm = 7948800, Nm = 16, Pm = 25, Fm = 16, Im = (e, t) => y(`sotto ${e} 1 ${t}`), Lm = x(0, 1);
+async function Rm(e, t, n) {
+	let r = new Re(t);
+	if (r.integer(1) !== Om.identity) throw w();
+	let a = r.bytes16(), o = r.integer(1);
+	if (o < 1 || o > 5) throw w();
+	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
+	r.end();
+	let l = await zp(s, e.roots, n);
+	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
+	if (!await Rp(l, b(Im(e.service, "identity"), Lm, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new Re(a);
+	if (u.integer(1) !== Am) throw w();
+	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
+	for (let e = u.integer(1); e > 0; e--) {
+		let e = u.integer(2);
+		if (m.has(e)) throw w();
+		m.set(e, u.bytes16());
+	}
+	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Mm) throw new i("stale", "identity out of date");
+	return {
+		service: e.service,
+		domain: d,
+		hash: await Le(a),
+		until: p * 1e3,
+		keys: m
+	};
+}
+async function zm(e) {
+	if (e.keys.has(1) && await Em()) return {
+		suite: 1,
+		kem: Sm
+	};
+	if (e.keys.has(2)) return {
+		suite: 2,
+		kem: _m
+	};
+	throw new i("untrusted", "no common cipher suite");
+}
+async function Bm(e, t, n) {
+	let r = await n.generate(), i = b(x(Om.open, 1), x(Am, 1), x(t, 2), e.hash), { enc: a, context: o } = await Hp(n, Bp, e.keys.get(t), b(Im(e.service, "open"), Lm, i)), s = b(i, Pe(a), Pe(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+	return {
+		frame: s,
+		finish: (t) => Vm(e.service, n, r, c, s, t)
+	};
+}
+async function Vm(e, t, n, r, a, o) {
+	let s = new Re(o);
+	if (s.integer(1) !== Om.accept) throw w();
+	let c = s.take(Nm), l = s.bytes16(), u = s.take(32);
+	s.end();
+	let d = await Hm(e, r, await (await Up(t, Vp, n, l, b(Im(e, "accept"), Lm, await Le(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!Fe(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new Um(e, c, d.binding, d.toService, d.toClient);
+}
+async function Hm(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Le(b(Im(e, "transcript"), Lm, ...a)), s = np(Sp, n, t);
+	for (let e of [t, n]) e.fill(0);
+	let c = (t, n) => ap(Sp, s, b(Im(e, t), Lm, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Dm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		return t.fill(0), {
+			key: n,
+			iv: c(`${e} iv`, 12)
+		};
+	}, u = {
+		confirm: c("confirm", 32),
+		binding: c("binding", 32),
+		toService: await l("to kms"),
+		toClient: await l("to client")
+	};
+	return s.fill(0), u;
+}
+var Um = class {
+	id;
+	binding;
+	service;
+	out;
+	in;
+	sent = 0;
+	came = 0;
+	constructor(e, t, n, r, i) {
+		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
+	}
+	async seal(e) {
+		let t = b(x(Om.data, 1), this.id, x(this.sent++, 8));
+		if (t.length + e.length + Fm > jm) throw new i("too_large");
+		return b(t, new Uint8Array(await Dm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+	}
+	async open(e) {
+		let t = e.slice(0, Pm);
+		if (!Fe(t, b(x(Om.data, 1), this.id, x(this.came++, 8)))) throw w();
+		try {
+			return new Uint8Array(await Dm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Pm)));
+		} catch {
+			throw w();
+		}
+	}
+	parameters(e, t, n) {
+		let r = t.iv.slice();
+		return n.slice(-8).forEach((e, t) => {
+			r[t + 4] ^= e;
+		}), {
+			name: "AES-GCM",
+			iv: r,
+			additionalData: b(Im(this.service, "frame"), Lm, x(e, 1), n)
+		};
+	}
+};
+function Wm(e) {
+	let t = y(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+	return n.set(t), n;
+}
+// src/account/line.ts
+var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
+	reason;
+	constructor(e) {
+		super(e === km.busy ? "busy" : e === km.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+	}
+}, Ym = class {
+	socket;
+	queue = [];
+	wake = () => {};
+	ended = !1;
+	constructor(e) {
+		this.socket = e, e.binaryType = "arraybuffer", e.onmessage = ({ data: e }) => {
+			e instanceof ArrayBuffer ? this.queue.push(new Uint8Array(e)) : this.ended = !0, this.wake();
+		}, e.onclose = () => {
+			this.ended = !0, this.wake();
+		};
+	}
+	opened() {
+		return new Promise((e, t) => {
+			this.socket.onopen = () => e(), this.wake = () => t(new i("network"));
+		});
+	}
+	async receive() {
+		for (; this.queue.length === 0;) {
+			if (this.ended) throw new i("interrupted");
+			await new Promise((e) => {
+				this.wake = e;
+			});
+		}
+		return this.queue.shift();
+	}
+	async expect(e) {
+		let t = await this.receive();
+		if (t[0] === Om.reset) throw new Jm(t[t.length - 1] ?? 0);
+		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
+		return t;
+	}
+	send(e) {
+		if (this.ended) throw new i("interrupted");
+		this.socket.send(e);
+	}
+	close() {
+		this.socket.close();
+	}
+}, Xm = class {
+	session;
+	since = Date.now();
+	frames;
+	id;
+	waiting = /* @__PURE__ */ new Map();
+	sending = Promise.resolve();
+	over = null;
+	idle;
+	constructor(e, t, n) {
+		this.frames = e, this.session = t, this.id = n, this.read();
+	}
+	get usable() {
+		return !this.over && Date.now() - this.since < qm;
+	}
+	ask(e) {
+		return new Promise((t, n) => {
+			if (this.over) return n(this.over);
+			this.waiting.set(String(e[this.id]), {
+				resolve: t,
+				reject: n
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Wm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+		});
+	}
+	end(e) {
+		this.over ??= e, clearTimeout(this.idle), this.frames.close();
+		for (let { reject: t } of this.waiting.values()) t(e);
+		this.waiting.clear();
+	}
+	async read() {
+		try {
+			for (;;) {
+				let e = await this.session.open(await this.frames.expect(Om.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Km));
+			}
+		} catch (e) {
+			this.end(e instanceof i ? e : new i("sealed", String(e)));
+		}
+	}
+}, Zm = class {
+	way;
+	peer = null;
+	line = null;
+	constructor(e) {
+		this.way = e;
+	}
+	async ask(e, t) {
+		let n = Date.now() + Gm;
+		for (let r = 0;; r++) {
+			let a = await Qm(n, this.open());
+			try {
+				return await Qm(n, a.ask(typeof e == "function" ? await e() : e));
+			} catch (e) {
+				if (!t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
+			}
+		}
+	}
+	close() {
+		this.line?.then((e) => e.end(new i("interrupted", "closed")), () => {}), this.line = null;
+	}
+	async open() {
+		let e = this.line;
+		return e && (await e.catch(() => null))?.usable ? e : (this.line === e && (this.line = this.connect()), this.line);
+	}
+	async connect() {
+		for (let e = 0;; e++) try {
+			return await this.handshake();
+		} catch (t) {
+			if (!(t instanceof Jm) || t.reason !== km.identity || e > 0) throw t;
+			this.peer = null;
+		}
+	}
+	async handshake() {
+		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
+		try {
+			let e = new Ym(o);
+			await Qm(Date.now() + Gm, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Om.identify])), this.peer = await Rm(n, await e.expect(Om.identity), Date.now()));
+			let { suite: t, kem: a } = await zm(this.peer), s = await Bm(this.peer, t, a);
+			e.send(s.frame);
+			let c = new Xm(e, await s.finish(await e.expect(Om.accept)), i);
+			return await r?.(c), c;
+		} catch (e) {
+			throw o.close(), e;
+		}
+	}
+};
+async function Qm(e, t) {
+	let n, r = new Promise((t, r) => {
+		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
+	});
+	try {
+		return await Promise.race([t, r]);
+	} finally {
+		clearTimeout(n);
+	}
+}
+// src/account/identity.ts
+var $m = class {
+	domain;
+	asking;
+	nonce = "";
+	constructor(e, t, n) {
+		this.domain = e.domain, this.asking = new Zm({
+			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
+			protocol: "sotto.identity.v1",
+			id: "id",
+			trust: {
+				service: "identity",
+				...e
+			},
+			...n ? { connect: n } : {}
+		});
+	}
+	async request(e, t, n = {}) {
+		let { status: r, headers: i, body: a } = await this.send(e, t, n), o = i["dpop-nonce"];
+		if (o && (this.nonce = o), r < 400) return a;
+		let { code: s = "internal", detail: c = "" } = a ?? {};
+		if (s === "use_dpop_nonce" && o && n.device) {
+			let r = await this.send(e, t, n);
+			if (r.status < 400) return r.body;
+			throw eh(r);
+		}
+		throw eh({
+			status: r,
+			headers: i,
+			body: {
+				code: s,
+				detail: c
+			}
+		});
+	}
+	close() {
+		this.asking.close();
+	}
+	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
+		let o = {};
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = dr());
+		let s = await this.asking.ask(async () => {
+			let a = r && await ur(r, {
+				method: e,
+				url: `identity://${this.domain}${t}`,
+				...i ? { token: i } : {},
+				...this.nonce ? { nonce: this.nonce } : {}
+			});
+			return {
+				id: dr(),
+				method: e,
+				path: t,
+				headers: {
+					...o,
+					...a ? { dpop: a } : {}
+				},
+				...n ? { body: n } : {}
+			};
+		}, !a);
+		return {
+			status: Number(s.status),
+			headers: s.headers ?? {},
+			body: s.body
+		};
+	}
+};
+function eh({ headers: e, body: t }) {
+	let { code: n = "internal", detail: r = "" } = t ?? {};
+	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
+}
+// src/account/issuer.ts
+var th = 16, nh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await Le(b(y(e), x(0, 1), t))).subarray(0, th))));
+async function rh(e) {
+	return (await nh(e)).join(".");
+}
+async function ih({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ah(e, n) : e, s = new $m(o, r, i);
+	try {
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
+		return {
+			service: {
+				domain: o.domain,
+				fingerprint: await rh(o),
+				basis: a
+			},
+			keys: n.map(C),
+			clockOffsetMs: r
+		};
+	} finally {
+		s.close();
+	}
+}
+async function ah(e, t) {
+	let n = await nh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
+	return {
+		domain: e.domain,
+		roots: r
+	};
+}
+// src/account/trust.ts
+async function oh(e) {
+	let t;
+	try {
+		t = await e("/api/v1/identity", {
+			credentials: "omit",
+			cache: "no-store",
+			signal: AbortSignal.timeout(1e4)
+		});
+	} catch (e) {
+		throw new i("network", String(e));
+	}
+	if (t.status === 404) return null;
+	if (!t.ok) throw new i("network", `status ${t.status}`);
+	return sh(await t.json().catch(() => null));
+}
+function sh(e) {
+	let { domain: t, roots: n } = e ?? {};
+	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
+	return {
+		domain: t,
+		roots: n.map((e) => C(String(e)))
+	};
+}
+// sdk/src/identity.ts
+function ch(e, t) {
+	let { origin: n } = new URL(e);
+	return {
+		prove: async () => null,
+		async fetchIssuer() {
+			let e = await oh((e, t) => fetch(n + String(e), t));
+			if (!e) throw new i("no_accounts");
+			return ih({
+				known: e,
+				pinned: !1,
+				expected: t,
+				origin: n
+			});
+		}
+	};
+}
 // sdk/src/meeting.ts
-async function rf(e) {
-	let t = new af(e);
+async function lh(e) {
+	let t = new uh(e);
 	return await t.join(), t;
 }
-var af = class {
+var uh = class {
 	store;
 	media;
 	publishing;
@@ -7276,49 +9014,50 @@ var af = class {
 	pictures = /* @__PURE__ */ new Map();
 	wished;
 	pass = "";
-	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, codec: a = "", encryption: o }) {
+	constructor({ server: e, token: t, name: n, microphone: r = !1, camera: i = !1, codec: a = "", encryption: o, identityFingerprint: s = "" }) {
 		this.wished = {
 			microphone: r,
 			camera: i
 		};
-		let { get: s, subscribe: c, dispatch: l } = qd(v(n, "en"), ee);
+		let { get: c, subscribe: l, dispatch: u } = Of(ne(n, "en"), re);
 		this.store = {
-			get: s,
-			subscribe: c,
-			dispatch: (e) => this.act(e, l)
-		}, l({
+			get: c,
+			subscribe: l,
+			dispatch: (e) => this.act(e, u)
+		}, u({
 			type: "encryption",
 			update: { set: { pin: o ?? "" } }
-		}), this.media = new we((e) => this.publishing.ended(e));
-		let u = navigator.mediaCapabilities;
-		this.publishing = new ke(this.store, this.media, {
+		}), this.media = new De((e) => this.publishing.ended(e));
+		let d = navigator.mediaCapabilities;
+		this.publishing = new Me(this.store, this.media, {
 			codec: a,
-			scalability: Kd(a, u?.encodingInfo.bind(u)),
+			scalability: Df(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), this.speakers.hidden = !0, this.sinks = new ye(this.speakers, (e) => this.store.dispatch({
+		}), this.speakers.hidden = !0, this.sinks = new Se(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Wd(this.store, this.publishing, this.sinks, {
-			socket: be(e),
+		})), this.stay = new Tf(this.store, this.publishing, this.sinks, {
+			socket: Ce(e),
 			client: "sdk/1",
+			identity: ch(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Rd), c((e) => {
-			this.draw(e), tf(e.screen === "meeting"), this.emit("change", this);
+		}, yf), l((e) => {
+			this.draw(e), If(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Xd((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new jf((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -7352,7 +9091,7 @@ var af = class {
 		return this.store.get().role;
 	}
 	get people() {
-		return ce(this.store.get());
+		return de(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -7361,7 +9100,7 @@ var af = class {
 		return this.store.get().chat;
 	}
 	get connection() {
-		return sf(this.store.get());
+		return fh(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -7373,13 +9112,13 @@ var af = class {
 		return this.publishing.set(e, t);
 	}
 	devices() {
-		return Oe();
+		return je();
 	}
 	async use(e, { id: t }) {
-		ge(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
+		ye(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = of(t, n), i = new Jd(e, (t) => {
+		let r = dh(t, n), i = new kf(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -7387,7 +9126,7 @@ var af = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(de(this.store.get()), of(e, t))?.track ?? null;
+		return this.find(me(this.store.get()), dh(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -7405,7 +9144,7 @@ var af = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", sf(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", fh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -7421,7 +9160,7 @@ var af = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = de(e);
+		let t = me(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -7436,8 +9175,8 @@ var af = class {
 			track: r
 		};
 	}
-}, of = (e, t) => t === "screen" ? `${e}/screen` : e, sf = ({ link: e, media: t }) => ({
+}, dh = (e, t) => t === "screen" ? `${e}/screen` : e, fh = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, af as Meeting, r as SottoRoom, rf as join };
+export { i as Failure, uh as Meeting, r as SottoRoom, lh as join };

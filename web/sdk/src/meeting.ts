@@ -19,6 +19,7 @@ import { Picture as Shown } from '../../src/ui/picture';
 import { TileSizes } from '../../src/ui/sizes';
 import { keepAwake } from '../../src/wake';
 import type { ChatLine, Participant, ReplyTo, Role, ServerEvent } from '../../src/wire';
+import { guestIdentity } from './identity';
 
 /** Options for joining a meeting. */
 export interface JoinOptions {
@@ -49,6 +50,11 @@ export interface JoinOptions {
    * encryption policy is at least this strict. Default: the room's policy is accepted.
    */
   encryption?: 'required' | 'zero-trust';
+  /**
+   * Fingerprint of the identity service, as the meeting room's encryption dialog shows it. Members
+   * are then verified by that service only. Default: the service that the server names.
+   */
+  identityFingerprint?: string;
 }
 
 /** State of the signaling connection and of the media connection. */
@@ -118,7 +124,7 @@ export class Meeting {
   private pass = '';
 
   /** Creates a meeting without connecting. Add listeners, then call `join`. */
-  constructor({ server, token, name, microphone = false, camera = false, codec = '', encryption }: JoinOptions) {
+  constructor({ server, token, name, microphone = false, camera = false, codec = '', encryption, identityFingerprint = '' }: JoinOptions) {
     this.wished = { microphone, camera };
     const { get, subscribe, dispatch } = createStore<State, Action>(initialState(name, 'en'), reduce);
     this.store = { get, subscribe, dispatch: (action) => this.act(action, dispatch) };
@@ -133,7 +139,7 @@ export class Meeting {
     this.speakers.hidden = true;
     this.sinks = new AudioSinks(this.speakers, (blocked) => this.store.dispatch({ type: 'sound', blocked }));
     this.stay = new Room(this.store, this.publishing, this.sinks, {
-      socket: socketOf(server), client: 'sdk/1',
+      socket: socketOf(server), client: 'sdk/1', identity: guestIdentity(server, identityFingerprint),
       token: async () => (typeof token === 'function' ? token() : token),
       pass: () => this.pass,
       keep: (_, pass) => { this.pass = pass; },

@@ -4,11 +4,15 @@
 
 import { Failure, failureOf } from '../api';
 import type { Refused } from '../api';
+import { proveLeaf } from './attestation';
+import type { LeafBinding, LeafProof } from './attestation';
 import { base64url, fromBase64, sha256 } from './bytes';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Identity } from './identity';
 import type { Grant, Organisation, Request, SignedIn, User } from './identity';
+import { fetchIssuer, fingerprintOf } from './issuer';
+import type { Issuer } from './issuer';
 import { Kms } from './kms';
 import type { Way } from './line';
 import { inPairs, inWords, offered, readKnown, same } from './trust';
@@ -28,13 +32,15 @@ export interface AccountState {
   readonly service: 'unknown' | 'none' | 'there';
   readonly user: User | null;
   readonly device: string; // id of this browser's sign-in
+  /** Of the identity service that this browser has pinned; empty if it has none. */
+  readonly fingerprint: string;
   /** Why nobody is signed in any more: signed out elsewhere, or unused for too long. */
   readonly ended: '' | 'revoked' | 'idle';
   /** Domains and fingerprints, when the service that answers is not the one that this browser knows. */
   readonly changed: { readonly known: readonly string[]; readonly offered: readonly string[] } | null;
 }
 
-export const nobody: AccountState = { service: 'unknown', user: null, device: '', ended: '', changed: null };
+export const nobody: AccountState = { service: 'unknown', user: null, device: '', fingerprint: '', ended: '', changed: null };
 
 export interface SignUp { email: string; name: string; password: string; code: string }
 
@@ -54,6 +60,8 @@ export interface Surroundings {
 
 const checkMs = 10_000; // a page that is looked at again asks this often at most
 const seenMs = 30_000;
+// An attestation lasts 11 minutes beyond renewAt. The last minute is left for joining.
+const attestationGraceMs = 10 * 60_000;
 
 export class Agent {
   private readonly with: Surroundings;
@@ -81,6 +89,7 @@ export class Agent {
 
   /** Another tab has signed in or out, or has fresh tokens. */
   async reload(): Promise<void> {
+    await this.loadFingerprint();
     this.take((await this.with.vault.get('session')) ?? null);
   }
 
@@ -174,6 +183,20 @@ export class Agent {
     };
   }
 
+  /** Signs an MLS leaf with the device key, without a request. Null for a guest, or if the attestation is too old. */
+  async proveLeaf(leaf: LeafBinding): Promise<LeafProof | null> {
+    const { kept } = this;
+    if (!kept?.grant.attestation || Date.now() > kept.renewAt + attestationGraceMs) return null;
+    return proveLeaf(kept.device, kept.grant.attestation, leaf);
+  }
+
+  /** The keys that sign attestations. `expected` is the service's fingerprint from a meeting link, or empty. */
+  async fetchIssuer(expected: string): Promise<Issuer> {
+    const pin = await this.with.vault.get('trust');
+    const { origin, connect } = this.with;
+    return fetchIssuer({ known: pin ?? await this.learn(), pinned: pin !== undefined, expected, origin, connect });
+  }
+
   /** The page is looked at again: sees whether the sign-in still counts. */
   async check(): Promise<void> {
     if (!this.kept || Date.now() - this.checked < checkMs) return;
@@ -197,6 +220,7 @@ export class Agent {
     this.chosen = doubted;
     this.doubted = null;
     await this.with.vault.put('trust', doubted);
+    await this.loadFingerprint();
     this.show({ changed: null });
   }
 
@@ -318,6 +342,7 @@ export class Agent {
 
   private async begin(grant: Grant, device: Device): Promise<void> {
     await this.with.vault.put('trust', this.known!); // it has the password now: from here on no other one will do
+    await this.loadFingerprint();
     await this.keep(keeping(grant, device, Date.now()));
   }
 
@@ -354,6 +379,11 @@ export class Agent {
       if (Date.now() >= idleAt) void this.leave('idle');
       else void this.fresh().catch(() => { this.timer = setTimeout(() => this.plan(), checkMs); });
     }, Math.max(0, Math.min(renewAt, idleAt) - Date.now()));
+  }
+
+  private async loadFingerprint(): Promise<void> {
+    const pin = await this.with.vault.get('trust');
+    this.state = { ...this.state, fingerprint: pin ? await fingerprintOf(pin) : '' }; // reported with the next change
   }
 
   private show(set: Partial<AccountState>): void {

@@ -20,6 +20,7 @@ export interface Grant {
   user: User;
   device: { id: string; name: string };
   idleSeconds?: number;
+  attestation?: string; // an older service issues none
 }
 
 /** An organisation, before anybody has signed in. */

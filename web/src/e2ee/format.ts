@@ -1,6 +1,7 @@
 // Sotto's values inside MLS: the group ID, the credential and the security code
 // (docs/reference/e2ee-protocol.md).
 
+import type { LeafProof } from '../account/attestation';
 import { Reader, concat, equal, integer, utf8 } from '../account/bytes';
 import type { Bytes } from '../account/bytes';
 import type { GroupMember, Pin } from './status';
@@ -47,8 +48,10 @@ export function sanitize(text: string): string {
 
 export const sanitizeName = (name: string): string => [...sanitize(name).replace(/[\n\t]/g, ' ')].slice(0, maxNameChars).join('');
 
-export function encodeCredential({ participant, name }: GroupMember): Bytes {
-  return utf8(JSON.stringify({ participant, name }));
+/** Omits a proof that would make the credential too large. */
+export function encodeCredential({ participant, name }: GroupMember, identity: LeafProof | null = null): Bytes {
+  const credential = utf8(JSON.stringify({ participant, name, ...(identity && { identity }) }));
+  return identity && credential.length > maxCredentialBytes ? encodeCredential({ participant, name }) : credential;
 }
 
 /** Throws if the credential is malformed. */

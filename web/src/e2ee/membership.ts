@@ -1,6 +1,7 @@
 // This client's membership of the meeting's MLS group: makes and checks KeyPackages, commits and
 // Welcomes. Calls must not overlap.
 
+import type { LeafProof } from '../account/attestation';
 import { base64url, fromBase64 } from '../account/bytes';
 import type { E2EEAdd, E2EETaskEvent } from '../wire';
 import { encodeCredential, newGroupId, parseCredential, parseGroupId } from './format';
@@ -34,6 +35,8 @@ export interface MembershipHooks {
   pin(): Pin;
   /** Reports whether a participant may be given the keys. */
   mayAdd(member: GroupMember): boolean;
+  /** Proves that a new leaf belongs to the user's account; null for a guest. */
+  prove(signatureKey: Uint8Array): Promise<LeafProof | null>;
 }
 
 export class Membership {
@@ -61,7 +64,7 @@ export class Membership {
   /** Leaves the group, if in one, and returns a new KeyPackage. */
   async apply(): Promise<string> {
     this.leave();
-    this.applicant = await this.mls.newApplicant(async () => encodeCredential(this.self));
+    this.applicant = await this.mls.newApplicant(async (key) => encodeCredential(this.self, await this.hooks.prove(key)));
     return base64url(this.applicant.keyPackage);
   }
 

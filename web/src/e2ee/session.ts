@@ -13,6 +13,8 @@ import { ChatKeys } from './chatkeys';
 import { securityCode } from './format';
 import type { FrameCrypto, FrameHooks, SlotReport } from './frames';
 import { FrameWatch } from './framewatch';
+import { Identities } from './identities';
+import type { IdentityProvider } from './identities';
 import { Membership, Violation } from './membership';
 import type { Epoch } from './membership';
 import { Messages } from './messages';
@@ -37,6 +39,7 @@ export interface Capability {
 
 export interface SessionHooks {
   request: Signaling['request'];
+  identity: IdentityProvider;
   /** The client can use the others' media from now on. */
   started(): void;
   /** The session cannot go on and must be replaced by a new one. */
@@ -52,6 +55,7 @@ export class EncryptionSession {
   private readonly hooks: SessionHooks;
   private readonly membership: Membership;
   private readonly transitions: Transitions;
+  private readonly identities: Identities;
   private readonly chatKeys = new ChatKeys();
   private readonly rosterWatch = new RosterWatch();
   private readonly frameWatch = new FrameWatch();
@@ -68,8 +72,10 @@ export class EncryptionSession {
     this.hooks = hooks;
     this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), failed: hooks.failed });
     this.transitions = new Transitions(this.frames, () => this.publish());
+    this.identities = new Identities(hooks.identity, room, () => this.enqueue(async () => {})); // the queue publishes the status
     this.membership = new Membership(capability.mls, room, { participant, name: roster.find((p) => p.id === participant)?.name ?? '' }, {
       pin: () => this.pin,
+      prove: (signatureKey) => hooks.identity.prove({ room, participant, signatureKey }).catch(() => null),
       mayAdd: (member) => {
         const known = this.rosterWatch.knows(member.participant, performance.now());
         if (!known) this.alarm({ kind: 'hidden', name: member.name });
@@ -140,6 +146,7 @@ export class EncryptionSession {
     this.closed = true;
     clearInterval(this.rosterTimer);
     this.transitions.close();
+    this.identities.close();
     this.frames.close();
     for (const wake of this.waiting) wake();
     void this.queue.then(() => {
@@ -215,6 +222,7 @@ export class EncryptionSession {
       throw e;
     });
     const { mls, members } = epoch;
+    this.identities.noteLeaves(mls.leaves);
     await this.raisePin(epoch.pin);
     this.chatKeys.add(number, await mls.exportSecret('sotto chat 1', noContext, 16));
     if (chatKeys) await this.chatKeys.unwrap(await historyKey(mls), chatKeys, number).catch(() => this.alarm({ kind: 'message', name: '' }));
@@ -250,6 +258,7 @@ export class EncryptionSession {
 
   private noteRoster(): void {
     const { people, breakouts } = this.store.get();
+    this.identities.noteRoster(people.map((p) => p.id));
     this.rosterWatch.update(people.map((p) => p.id), breakouts.rooms.length > 0, performance.now());
   }
 
@@ -281,7 +290,8 @@ export class EncryptionSession {
       set: {
         mode, policy: this.state?.policy ?? 'preferred', epoch: this.previous?.number ?? 0,
         ...(mode !== 'fallback' && { causes: [] }), // the last ones stay while plaintext drains
-        code: epoch ? securityCode(epoch.mls.authenticator) : '', members: [...epoch?.members.values() ?? []],
+        code: epoch ? securityCode(epoch.mls.authenticator) : '',
+        members: [...epoch?.members.values() ?? []].map((member) => this.identities.describe(member)), identityService: this.identities.service,
       },
     });
     for (const wake of this.waiting.splice(0)) wake();

@@ -1,5 +1,6 @@
 // What the user is shown of end-to-end encryption. Plain data, part of the page's state.
 
+import type { IdentityService } from '../account/issuer';
 import type { EncryptionPolicy, EncryptionState, FallbackCause } from '../wire';
 
 /** The weakest protection that a client accepts in a meeting. It only rises. */
@@ -24,11 +25,23 @@ export function pinOfPolicy({ policy, zeroTrust }: { policy: EncryptionPolicy; z
  */
 export type EncryptionMode = 'starting' | 'encrypted' | 'fallback' | 'unsupported';
 
+/**
+ * The result of verifying a member's proof of an account.
+ * - `verified`: the identity service attests the name, address and organization.
+ * - `checking`: there is no result yet.
+ * - `unverified`: the proof is invalid or expired, or the service cannot be reached.
+ */
+export type MemberIdentity =
+  | { readonly state: 'verified'; readonly name: string; readonly email: string; readonly organization: string }
+  | { readonly state: 'checking' | 'unverified' };
+
 /** A holder of the meeting's keys, as the MLS tree names it. */
 export interface GroupMember {
   readonly participant: string;
-  /** The name at the time of joining. */
+  /** The name at the time of joining. Anyone can choose any name. */
   readonly name: string;
+  /** Absent for a guest. */
+  readonly identity?: MemberIdentity;
 }
 
 export interface MembershipChange {
@@ -68,6 +81,11 @@ export interface EncryptionStatus {
   /** The security code of that epoch: six groups of five digits. Empty outside the group. */
   readonly code: string;
   readonly members: readonly GroupMember[];
+  /**
+   * The service that vouches for verified members: null until a member presents a proof, and
+   * `mismatch` if the server offers another service than the trusted one.
+   */
+  readonly identityService: IdentityService | 'unreachable' | 'mismatch' | null;
   /** Nothing is sent, because a member is missing from the participant list. */
   readonly paused: boolean;
   /** The oldest first. */
@@ -77,8 +95,18 @@ export interface EncryptionStatus {
 }
 
 export const initialEncryption: EncryptionStatus = {
-  mode: 'starting', policy: 'preferred', pin: '', causes: [], epoch: 0, code: '', members: [], paused: false, log: [], alarms: [],
+  mode: 'starting', policy: 'preferred', pin: '', causes: [], epoch: 0, code: '', members: [], identityService: null, paused: false, log: [], alarms: [],
 };
+
+/** A participant's entry in the group, while the meeting is end-to-end encrypted. */
+export function memberOf({ mode, members }: EncryptionStatus, participant: string): GroupMember | undefined {
+  return mode === 'encrypted' ? members.find((m) => m.participant === participant) : undefined;
+}
+
+/** The attested name of a verified member, which takes precedence over the participant list's. */
+export function displayName(member: GroupMember | undefined, listedName: string): string {
+  return member?.identity?.state === 'verified' ? member.identity.name : listedName;
+}
 
 export type EncryptionUpdate =
   | { readonly set: Partial<Omit<EncryptionStatus, 'log'>> }

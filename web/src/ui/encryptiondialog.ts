@@ -2,7 +2,7 @@
 // changes, and for hosts the room's policy.
 
 import type { App } from '../app';
-import { isWeaker, pinOf } from '../e2ee/status';
+import { displayName, isWeaker, pinOf } from '../e2ee/status';
 import type { GroupMember } from '../e2ee/status';
 import { failureOf } from '../api';
 import { clock, raw, t } from '../i18n';
@@ -12,6 +12,7 @@ import { dialog } from './dialog';
 import { h, setText } from './dom';
 import { describeAlarms, describeCauses, summarize } from './encryption';
 import { icon } from './icons';
+import { IdentityBadge, describeService, identityOf } from './identity';
 import type { View } from './view';
 
 const choices = ['off', 'preferred', 'required', 'zero-trust'] as const;
@@ -25,10 +26,11 @@ export function encryptionDialog(app: App): View {
   const explanation = h('p', { class: 'help' });
   const code = h('p', { class: 'security-code' });
   const members = h('ul', { class: 'key-holders' });
+  const service = h('p', { class: 'help identity-service' });
   const log = h('ol', { class: 'key-log' });
   const group = h('div', { class: 'stack' },
     h('section', {}, h('h3', {}, t('e2ee.code')), code, h('p', { class: 'help' }, t('e2ee.code.help'))),
-    h('section', {}, h('h3', {}, t('e2ee.members')), members),
+    h('section', {}, h('h3', {}, t('e2ee.members')), members, service),
     h('details', {}, h('summary', {}, t('e2ee.log')), log));
   const policy = policyForm(app);
   const frame = dialog('encryption', t('e2ee.title'), () => app.dialog(''), verdict, reasons, explanation, group, policy.element);
@@ -45,6 +47,8 @@ export function encryptionDialog(app: App): View {
     group.hidden = encryption.mode !== 'encrypted' || encryption.code === '';
     code.replaceChildren(...encryption.code.split(' ').map((digits) => h('span', {}, raw(`${digits} `))));
     members.replaceChildren(...encryption.members.map((member) => memberRow(s, member)));
+    service.replaceChildren(...describeService(encryption).map((text) => h('span', {}, text)));
+    service.hidden = service.childElementCount === 0;
     log.replaceChildren(...[...encryption.log].reverse().map(({ at, kind, name }) =>
       h('li', {}, h('time', {}, clock(new Date(at))), h('bdi', {}, t(`e2ee.log.${kind}`, { name })))));
   };
@@ -64,13 +68,20 @@ export function encryptionDialog(app: App): View {
   };
 }
 
-function memberRow({ people, me, breakouts }: State, { participant, name }: GroupMember): HTMLElement {
+function memberRow(s: State, member: GroupMember): HTMLElement {
+  const { people, me, breakouts } = s;
+  const { participant, name } = member;
+  const identity = identityOf(s, participant);
   const listed = people.find((p) => p.id === participant);
   let note: Text | false = false;
   if (participant === me) note = t('chat.you');
   else if (!listed) note = t(breakouts.rooms.length > 0 ? 'e2ee.member.elsewhere' : 'e2ee.member.unlisted');
-  else if (listed.name !== name) note = t('e2ee.member.renamed', { name });
-  return h('li', {}, h('bdi', {}, raw(listed?.name ?? name)), note && h('bdi', { class: 'help' }, note));
+  else if (listed.name !== name && identity?.state !== 'verified') note = t('e2ee.member.renamed', { name });
+  const badge = new IdentityBadge();
+  badge.update(identity);
+  const notes = [identity?.email, identity?.mismatch, note].filter((text) => text).join(' · ');
+  return h('li', { data: { participant } },
+    h('bdi', {}, raw(displayName(member, listed?.name ?? name))), badge.element, notes !== '' && h('bdi', { class: 'help' }, raw(notes)));
 }
 
 function policyForm(app: App): View {

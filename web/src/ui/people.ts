@@ -2,6 +2,7 @@
 // people do: a menu that is open, or the place of the keyboard, outlives what changes around it.
 
 import type { App } from '../app';
+import { displayName, memberOf } from '../e2ee/status';
 import { countPeople, raw, t } from '../i18n';
 import type { Text } from '../i18n';
 import { hostToken } from '../settings';
@@ -11,6 +12,7 @@ import type { Participant } from '../wire';
 import { waitingList } from './door';
 import { h, setAttribute, setChildren, setText } from './dom';
 import { icon } from './icons';
+import { IdentityBadge, identityOf } from './identity';
 import { menuFor } from './menu';
 import type { Entry } from './menu';
 import { avatar, panelHead } from './parts';
@@ -45,7 +47,8 @@ export function peopleView(app: App): View {
     // Raised hands in the order of speaking, oneself, the others as they came.
     const rank = (p: Participant) => (p.hand ? -1 : p.id === s.me ? 0 : p.broadcast ? 2 : 1);
     const order = (a: Participant, b: Participant) => rank(a) - rank(b) || (a.hand ?? 0) - (b.hand ?? 0);
-    const found = s.people.filter((p) => p.name.toLowerCase().includes(wanted)).sort(order);
+    const named = s.people.map((p) => ({ ...p, name: displayName(memberOf(s.encryption, p.id), p.name) }));
+    const found = named.filter((p) => p.name.toLowerCase().includes(wanted)).sort(order);
     none.hidden = found.length > 0;
     const ids = new Set(s.people.map((p) => p.id));
     for (const id of rows.keys()) if (!ids.has(id)) rows.delete(id);
@@ -77,13 +80,16 @@ interface Row { name: string; element: HTMLElement; update(s: State, p: Particip
 
 function person(app: App, { id, name }: Participant): Row {
   const title = h('bdi', { class: 'person-name' });
+  const badge = new IdentityBadge();
+  const account = h('bdi', { class: 'person-account' });
   const notes = h('span', { class: 'person-notes' });
   const hand = h('span', { class: 'person-hand', role: 'img', label: t('meeting.hand'), title: t('meeting.hand') }, icon('hand'));
   const mute = h('button', { class: 'plain', type: 'button', data: { action: 'mute' }, on: { click: () => void app.muteOther(id) } }, icon('mic'));
   const sound = h('span', { class: 'person-mic' });
   const more = h('button', { class: 'plain', type: 'button', label: t('person.more', { name }), data: { action: 'person' } }, icon('more'));
   const line = h('div', { class: 'person' },
-    avatar(name), h('div', { class: 'person-words' }, title, notes), hand, mute, sound, more, menuFor(more, raw(name), () => personEntries(app, id)));
+    avatar(name), h('div', { class: 'person-words' }, h('span', { class: 'person-title' }, title, badge.element), account, notes),
+    hand, mute, sound, more, menuFor(more, raw(name), () => personEntries(app, id)));
   const ask = question(app, id, t('person.remove'), t('people.remove.ask', { name }), t('people.remove.yes'));
   let drawn = '';
   return {
@@ -92,10 +98,13 @@ function person(app: App, { id, name }: Participant): Row {
     update(s, p) {
       const self = id === s.me;
       const muted = self ? !s.own.microphone.on : (p.tracks.find((track) => track.source === 'microphone')?.muted ?? true);
+      const identity = identityOf(s, id);
       const said = [
+        identity?.mismatch,
         p.role === 'host' && t('meeting.host'),
         p.role === 'captioner' && t('captions.title'),
-        isOutside(s, p) && (p.domain || t('people.guest')),
+        !identity && isOutside(s, p) && (p.domain || t('people.guest')),
+        !identity?.email.endsWith(`@${identity.organization}`) && identity?.organization,
         p.spotlight && t('meeting.spotlight'),
         !p.connected && !self && t('meeting.away'),
         p.tracks.some((track) => track.source === 'screen') && t('people.sharing'),
@@ -103,6 +112,9 @@ function person(app: App, { id, name }: Participant): Row {
       setText(title, self ? t('meeting.you', { name: p.name }) : raw(p.name));
       setText(notes, raw(said));
       notes.hidden = said === '';
+      badge.update(identity);
+      setText(account, raw(identity?.email ?? ''));
+      account.hidden = !identity?.email;
       hand.hidden = !p.hand;
       line.classList.toggle('speaking', s.speaker === id && !muted);
       const mayMute = s.role === 'host' && !self && !muted;

@@ -3,13 +3,14 @@
 
 import type { App } from '../app';
 import { raw, t } from '../i18n';
-import { linkOf } from '../route';
+import { linkOf, withFingerprint } from '../route';
 import { blame, largeTiles, seats, tiles } from '../state';
 import type { State, Tile } from '../state';
 import { Aside } from './aside';
 import { h, setChildren, setText } from './dom';
 import { draggable } from './drag';
 import { icon } from './icons';
+import { identityOf } from './identity';
 import { arrange, cornerOf, floating, settled } from './layout';
 import type { Area } from './layout';
 import { TileSizes } from './sizes';
@@ -52,6 +53,7 @@ export function stageView(app: App): StageView {
     }
     if (!tile.self) sizes.watch(tile.key, view.element, view.video, tile.pinned);
     view.update(tile, trackOf(tile), blame(all, tile));
+    view.badge.update(identityOf(app.state, tile.participant), true);
     return view;
   };
 
@@ -113,7 +115,7 @@ export function stageView(app: App): StageView {
     element,
     aside: () => aside.toggle(),
     update(s) {
-      setText(link, raw(linkOf(s.room, null, s.encryption.pin)));
+      setText(link, raw(withFingerprint(linkOf(s.room, null, s.encryption.pin), app.identity.fingerprint)));
       draw(s);
       last = s;
     },

@@ -6,6 +6,7 @@ import type { Text } from '../i18n';
 import type { Blame, Tile } from '../state';
 import { h, setAttribute, setText } from './dom';
 import { icon } from './icons';
+import { IdentityBadge } from './identity';
 import type { Area } from './layout';
 import { menuFor } from './menu';
 import { avatar } from './parts';
@@ -15,6 +16,7 @@ import { Picture } from './picture';
 export class TileView {
   readonly element: HTMLElement;
   readonly video: HTMLVideoElement;
+  readonly badge = new IdentityBadge();
   private readonly name = h('bdi', { class: 'plate-name' });
   private readonly muted = h('span', { class: 'plate-muted', role: 'img', label: t('meeting.muted'), title: t('meeting.muted') }, icon('micOff'));
   private readonly quality = h('span', { class: 'plate-quality', role: 'img', hidden: true });
@@ -42,7 +44,7 @@ export class TileView {
       h('div', { class: 'tile-frame' },
         this.face, this.video, this.away, this.hand,
         h('div', { class: 'tile-acts' }, this.pin, this.more, this.menu),
-        h('div', { class: 'plate' }, this.muted, this.name, this.quality)));
+        h('div', { class: 'plate' }, this.muted, this.name, this.badge.element, this.quality)));
     // Where nothing hovers, a touch shows what can be done.
     this.element.addEventListener('click', () => this.element.classList.toggle('touched'));
     this.element.classList.toggle('screen', tile.kind === 'screen');
