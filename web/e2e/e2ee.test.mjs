@@ -32,7 +32,7 @@ const oldBrowser = (name) => cr.person(name, link(server, room, name), {
   tone: 1175, hue: 120, ...small, prepare: (page) => page.addInitScript(() => { delete window.RTCRtpScriptTransform }),
 })
 
-test('a new meeting is end-to-end encrypted, and a late joiner reads the chat', { timeout }, async () => {
+test('a new meeting is end-to-end encrypted, and a late joiner reads the chat (ME4, ME5)', { timeout }, async () => {
   const sent = []
   ann = await cr.person('Ann', `${server.url}/?lang=en`, {
     tone: 523, hue: 200, ...small, prepare: (page) => page.on('websocket', (ws) => ws.on('framesent', ({ payload }) => sent.push(String(payload)))),
@@ -58,7 +58,6 @@ test('a new meeting is end-to-end encrypted, and a late joiner reads the chat', 
   await ann.page.click('[data-action=encryption]')
   assert.equal((await ann.page.textContent('.security-code')).trim(), code)
   assert.match(await ann.page.textContent('.key-log'), /Ben received the keys/)
-  await shot(ann, 'encryption.png')
   await ann.page.keyboard.press('Escape')
 })
 

@@ -166,7 +166,7 @@ test('a member gives no keys to a participant that the node hides', { skip: unle
   assert.equal((await eve.encryption()).epoch, 0)
 })
 
-test('a joiner sends nothing to a group with a hidden member', { timeout }, async () => {
+test('a joiner sends nothing to a group with a hidden member (ME8)', { timeout }, async () => {
   const [ann] = await meet([])
   const hideAnn = (frame) => (frame.type === 'join.ok' ? { ...frame, roster: frame.roster.filter((p) => p.name !== 'Ann') } : frame)
   const ben = await enter('Ben', link(server, ann.room, 'Ben'), hideAnn)

@@ -65,6 +65,9 @@ test('two Chromium and a Firefox see each other move and hear each other', { tim
   assert.deepEqual(await cleo.names(), ['Ann', 'Ben', 'Cleo'])
   await sameSecurityCode(everybody())
   await shot(ann, 'meeting.png')
+  await ann.do(() => window.sotto.dialog('encryption'))
+  await shot(ann, 'encryption.png')
+  await ann.do(() => window.sotto.dialog(''))
 })
 
 // In Chromium frames go to the worker as streams, which screens.test.mjs looks at; here one by one.

@@ -129,7 +129,7 @@ async function secretsOf(p, chat) {
   }
 }
 
-test('the node holds no secret of an encrypted meeting', { timeout: 400_000 }, async () => {
+test('the node holds no secret of an encrypted meeting (ME6, ME10)', { timeout: 400_000 }, async () => {
   const small = { width: 320, height: 180 }
   const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tap })
   await ann.do(async () => {

@@ -106,6 +106,14 @@ export const shots = {
   },
   settings: { path: inside, scene: { people: people(2) }, act: (page) => page.evaluate(() => window.sotto.dialog('settings')) },
   network: { path: inside, scene: { people: people(4) }, act: (page) => page.evaluate(() => window.sotto.dialog('network')).then(() => page.waitForTimeout(2300)) },
+  encryption: {
+    path: inside, scene: { people: people(2), me: { host: true } },
+    act: (page) => page.waitForSelector('.lock[data-protection=encrypted]').then(() => page.evaluate(() => window.sotto.dialog('encryption'))),
+  },
+  fallback: {
+    path: inside, scene: { people: people(3), encryption: { fallback: [{ kind: 'client', name: 'Fatima Zahra El Amrani' }, { kind: 'recording' }] } },
+    act: (page) => page.waitForSelector('.strip.encryption:not([hidden])'),
+  },
   lost: { path: inside, scene: { people: people(3) }, act: (page) => page.evaluate(() => { window.scene.down = true; window.sotto.dropSocket() }) },
   left: { path: inside, scene: { people: people(1) }, act: (page) => page.evaluate(() => window.sotto.leave()) },
   outside: {
