@@ -135,6 +135,11 @@ func newEncryption(c *Client, fragment string) (*Encryption, error) {
 	link, _ := url.ParseQuery(fragment) // it returns the valid parameters despite an error
 	e := &Encryption{c: c, pin: max(pin, pins[E2EELevel(link.Get("e2ee"))]), outbox: make(chan wire.Request, queuedRequests)}
 	e.session = e2ee.NewSession(sessionOwner{e}, e.pin)
+	prove, err := newProver(c.cfg.Account)
+	if err != nil {
+		return nil, err
+	}
+	e.session.SetProver(prove)
 	return e, nil
 }
 

@@ -131,6 +131,9 @@ func introduce(document string) (About, error) {
 	return read[About](token.NewVerifier(claimed.Keys...), aboutKind, document)
 }
 
+// ParseTrusted reads an About that came over a connection that authenticates the issuer.
+func ParseTrusted(document string) (About, error) { return introduce(strings.TrimSpace(document)) }
+
 // check sees that the keys are some: a verifier takes no others.
 func (a About) check() error {
 	for _, k := range a.Keys {

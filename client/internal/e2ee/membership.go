@@ -36,6 +36,7 @@ type membership struct {
 	pin  e2eeformat.Pin // only rises
 	// mayAdd reports whether a participant may be given the keys.
 	mayAdd func(e2eeformat.Credential) bool
+	prove  Prover // nil for a guest
 
 	applicant *mls.Applicant
 	pending   *mls.PendingCommit
@@ -47,7 +48,7 @@ type membership struct {
 func (m *membership) newKeyPackage() (string, error) {
 	m.leave()
 	var err error
-	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, Credential: func([]byte) ([]byte, error) { return m.self.Encode() }})
+	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, Credential: m.encodeCredential})
 	if err != nil {
 		return "", err
 	}

@@ -57,6 +57,7 @@ type Session struct {
 	membership  membership
 	transitions transitions
 	roster      rosterWatch
+	joinTimes   joinTimes
 	messages    messages
 	state       wire.EncryptionState // the latest, without a fallback that the pin forbids
 	status      Status
@@ -320,6 +321,7 @@ func (s *Session) advance(number int64, wrappedChatKeys string, apply func() err
 	for _, m := range e.members {
 		senders[m.leaf.Leaf] = m.Participant
 	}
+	s.joinTimes.noteGroup(senders, s.roster.present, time.Now())
 	if err := s.ring.AddEpoch(frame.Epoch{Number: uint64(number), BaseKey: baseKey, OwnLeaf: e.OwnLeaf(), Senders: senders}); err != nil {
 		return err
 	}
@@ -384,6 +386,7 @@ func (s *Session) updateRoster() {
 	for i, p := range participants {
 		ids[i] = p.ID
 	}
+	s.joinTimes.noteRoster(ids, time.Now())
 	s.roster.update(ids, breakoutsOpen, time.Now())
 }
 
