@@ -218,6 +218,7 @@ async function shot(p, name) {
   await p.page.screenshot({ path: join(pictures, name), animations: 'disabled' })
 }
 
+// Row ME3.
 test('account holders are verified, and a guest who takes the name of one is not', { timeout: 300_000 }, async () => {
   await alice.do(() => window.sotto.panel('people'))
   const invite = new URL(await alice.do(() => new Promise((resolve) => {

@@ -2968,12 +2968,13 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 			let t = Ge(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && S(a.leaf.signatureKey) === S(i) || (a = {
+			a && Fe(a.leaf.signatureKey, i) && Fe(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
 					signatureKey: i
 				},
+				credential: r,
 				proof: t,
 				seenAt: Date.now(),
 				result: { state: "checking" }

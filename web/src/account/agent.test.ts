@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Agent } from './agent';
 import type { AccountState } from './agent';
+import { fingerprintOf } from './issuer';
 import { deviceName } from './name';
 import { der } from './testing/certificates';
 import { People } from './testing/people';
@@ -250,4 +251,36 @@ test('a browser has a name', () => {
   expect(deviceName(`${mozilla}) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/156.0.0.0 Safari/537.36`)).toBe('Chrome · Linux');
   expect(deviceName('Mozilla/5.0 (iPhone; CPU iPhone OS 26_0 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/26.0 Mobile/15E148 Safari/604.1')).toBe('Safari · iPhone');
   expect(deviceName('curl')).toBe('');
+});
+
+const leaf = { room: 'r', participant: 'p', signatureKey: new Uint8Array(32) };
+
+test('a leaf is proved without a request, and only while the attestation is valid', async () => {
+  const people = new People();
+  const { agent } = await browser(people).tab();
+  expect(await agent.proveLeaf(leaf)).toBeNull();
+  await agent.signUp(alice);
+  const requests = people.asked.length;
+  vi.setSystemTime(later + 13 * 60_000); // no timer fires, so nothing is refreshed
+  expect(await agent.proveLeaf(leaf)).toMatchObject({ attestation: 'sa1.test' });
+  vi.setSystemTime(later + 15 * 60_000);
+  expect(await agent.proveLeaf(leaf)).toBeNull();
+  expect(people.asked.length).toBe(requests);
+});
+
+test('signing keys come from the pinned service, else the one that the link names, else the server\'s', async () => {
+  const people = new People();
+  const [real, other] = await Promise.all([der('root'), der('direct')].map((root) => fingerprintOf({ domain: 'example.org', roots: [root] })));
+  people.roots = [der('root'), Uint8Array.of(1)];
+  const guest = await browser(people).tab();
+  await expect(guest.agent.fetchIssuer(other!)).rejects.toMatchObject({ code: 'identity_changed' });
+  expect((await guest.agent.fetchIssuer(real!)).service).toEqual({ domain: 'example.org', fingerprint: real, basis: 'fingerprint' }); // without the added root
+
+  people.roots = [der('root')];
+  const tab = await browser(people).tab();
+  expect((await tab.agent.fetchIssuer('')).service.basis).toBe('server');
+  expect(tab.state.fingerprint).toBe('');
+  await tab.agent.signUp(alice);
+  expect((await tab.agent.fetchIssuer(other!)).service).toMatchObject({ fingerprint: real, basis: 'account' });
+  expect(tab.state.fingerprint).toBe(real);
 });

@@ -1,7 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { proveLeaf } from '../account/attestation';
+import { proveLeaf, verifyLeaf } from '../account/attestation';
 import type { LeafBinding } from '../account/attestation';
-import { base64url, sha256, utf8 } from '../account/bytes';
+import { base64url, fromBase64, sha256, utf8 } from '../account/bytes';
 import { newDevice } from '../account/device';
 import type { Device } from '../account/device';
 import { Failure } from '../api';
@@ -69,6 +70,11 @@ test('a valid proof is verified once, and a guest causes no request', async () =
   vi.advanceTimersByTime(minutes(60));
   identities.noteLeaves([leafOf(alice, proof)]);
   expect([identityOf('p1'), service.requests]).toEqual([verified, 1]);
+});
+
+test('the proof that the Go client produces is verified', async () => {
+  const { issuerKey, leaf, proof, claims } = JSON.parse(readFileSync(new URL('../../../internal/attestation/testdata/proof.json', import.meta.url), 'utf8'));
+  expect(await verifyLeaf(proof, { ...leaf, signatureKey: fromBase64(leaf.signatureKey) }, [fromBase64(issuerKey)])).toEqual(claims);
 });
 
 test('a P-256 device key is verified', async () => {

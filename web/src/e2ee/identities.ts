@@ -3,7 +3,7 @@
 
 import { verifyLeaf } from '../account/attestation';
 import type { LeafBinding, LeafProof } from '../account/attestation';
-import { base64url } from '../account/bytes';
+import { equal } from '../account/bytes';
 import type { IdentityService, Issuer } from '../account/issuer';
 import { failureOf } from '../api';
 import { trace } from '../trace';
@@ -27,6 +27,7 @@ export interface IdentityProvider {
 
 interface Check {
   readonly leaf: LeafBinding;
+  readonly credential: Uint8Array;
   readonly proof: unknown;
   readonly seenAt: number;
   result: MemberIdentity;
@@ -68,8 +69,8 @@ export class Identities {
       const proof = parseObject(credential)['identity'];
       if (proof === undefined) continue;
       let check = before.get(participant);
-      if (!check || base64url(check.leaf.signatureKey) !== base64url(signatureKey)) {
-        check = { leaf: { room: this.room, participant, signatureKey }, proof, seenAt: Date.now(), result: { state: 'checking' } };
+      if (!check || !equal(check.leaf.signatureKey, signatureKey) || !equal(check.credential, credential)) {
+        check = { leaf: { room: this.room, participant, signatureKey }, credential, proof, seenAt: Date.now(), result: { state: 'checking' } };
         this.pending.add(check);
       }
       this.checks.set(participant, check);

@@ -29,6 +29,7 @@ export class People {
 
   private async answer(q: Question) {
     this.asked.push(`${q.method} ${q.path}`);
+    if (q.path === '/v1/issuer') return { id: q.id, status: 200, body: `si1.${base64url(utf8(JSON.stringify({ at: new Date(), keys: [] })))}.` };
     const { status, code, ...body } = await this.serve(q);
     const headers: Headers = code === 'use_dpop_nonce' ? { 'dpop-nonce': this.nonce } : {};
     return { id: q.id, status, headers, body: code ? { code } : body };
@@ -81,7 +82,7 @@ export class People {
     this.sessions.set(device, { person, name, seen: new Date().toISOString(), thumbprint, cloud, refresh, spent, since: Date.now(), until: Date.now() + 1000 * this.expiresIn });
     return {
       kmsToken: `kms${this.made}`, cloudToken: cloud, refreshToken: refresh, expiresIn: this.expiresIn, domain: 'example.org',
-      user: this.user(person), device: { id: device, name }, idleSeconds: this.idleSeconds,
+      user: this.user(person), device: { id: device, name }, idleSeconds: this.idleSeconds, attestation: 'sa1.test',
     };
   }
 
