@@ -180,6 +180,8 @@ func (e *roomEncryption) validateMessage(sess *Session, text, sealed string) *wi
 		return validateText(text)
 	case text != "":
 		return refuse(wire.BadRequest, "field text must be empty when sealed is set", "")
+	case !group.IsBase64URL(sealed):
+		return refuse(wire.BadRequest, "field sealed: want base64url", "")
 	case !capable:
 		return refuse(wire.Conflict, "the client did not declare e2ee in join", "")
 	}

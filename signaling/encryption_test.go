@@ -52,7 +52,7 @@ func TestPlaintextClientWaitsForTheFallback(t *testing.T) {
 			}
 		}
 		old := <-joined
-		must[*wire.ChatOK](ann, &wire.Chat{Sealed: "in flight"})
+		must[*wire.ChatOK](ann, &wire.Chat{Sealed: "in-flight"})
 		unseen[*wire.ChatLine](old)
 		unseen[*wire.EncryptionChanged](old)
 		must[*wire.ChatOK](old, &wire.Chat{Text: "plain"})
@@ -62,6 +62,7 @@ func TestPlaintextClientWaitsForTheFallback(t *testing.T) {
 		old.refused(wire.Conflict, &wire.Chat{Sealed: "x"})
 		old.refused(wire.Conflict, &wire.E2EEKey{KeyPackage: "k"})
 		ann.refused(wire.BadRequest, &wire.Chat{Text: "both", Sealed: "x"})
+		ann.refused(wire.BadRequest, &wire.Chat{Sealed: "<"})
 		ann.refused(wire.Conflict, &wire.SetEncryption{Policy: wire.EncryptionRequired})
 
 		must[*wire.LeaveOK](old, &wire.Leave{})

@@ -122,8 +122,10 @@ type E2EETask struct {
 	// There is no group: create one first.
 	Create bool `json:"create,omitempty"`
 	// Participants whose leaves are to be removed.
-	Remove []string  `json:"remove"`
-	Add    []E2EEAdd `json:"add"`
+	Remove []string `json:"remove"`
+	// Participants whose leaves stay. Any other leaf is removed too, whichever commit left it there.
+	Keep []string  `json:"keep"`
+	Add  []E2EEAdd `json:"add"`
 }
 
 // E2EECommit answers a task. Values that exceed one frame are sent in several requests, whose

@@ -49,6 +49,8 @@ after(async () => {
 /** The node as one client sees it. `rewrite` returns the frame to deliver, or null to withhold an event. */
 class Node {
   rewrite = (frame) => frame
+  /** The types of the requests that get no reply. */
+  ignores = []
   seen = []
   #seq = 0
   #client
@@ -57,7 +59,10 @@ class Node {
     await page.routeWebSocket(/\/ws$/, (client) => {
       this.#client = client
       const upstream = client.connectToServer()
-      client.onMessage((text) => upstream.send(JSON.stringify({ ...JSON.parse(text), lastSeq: undefined })))
+      client.onMessage((text) => {
+        const request = { ...JSON.parse(text), lastSeq: undefined }
+        if (!this.ignores.includes(request.type)) upstream.send(JSON.stringify(request))
+      })
       upstream.onMessage((text) => {
         this.seen.push(JSON.parse(text))
         const frame = this.rewrite(JSON.parse(text))
@@ -136,7 +141,7 @@ test('swapped senders are reported', { skip: unless('e2ee'), timeout }, async ()
   const sourceOf = await ann.do(() => Object.fromEntries(window.sotto.roster.flatMap((p) => p.tracks.map((t) => [t.id, t.source]))))
   const counterpart = (slot) => bound.find((o) => o.participant !== slot.participant && sourceOf[o.track] === sourceOf[slot.track])
   ann.node.rewrite = (frame) => (frame.type === 'slots' ? null : frame)
-  ann.node.inject({ type: 'slots', slots: slots.map((slot) => (slot.track ? { ...counterpart(slot), mid: slot.mid } : slot)) })
+  ann.node.inject({ type: 'slots', slots: slots.map((slot) => (slot.track ? { ...counterpart(slot), mid: slot.mid, participant: '' } : slot)) })
   await warns(ann, 'comes from another participant')
 })
 
@@ -154,7 +159,10 @@ test('chat that is altered, replayed or attributed to another author is not show
     await warns(ben, warning)
     await ben.page.click('[data-action=dismiss]')
   }
-  assert.deepEqual((await ben.state()).chat, ['Ann: I agree'])
+  ben.node.inject({ ...line, id: `${line.id}4`, text: 'in the clear', sealed: undefined })
+  await ann.do(() => window.sotto.chat('Bye'))
+  await until('the next message', async () => (await ben.state()).chat.includes('Ann: Bye'))
+  assert.deepEqual((await ben.state()).chat, ['Ann: I agree', 'Ann: Bye'])
 })
 
 test('a member gives no keys to a participant that the node hides', { skip: unless('e2ee'), timeout }, async () => {
@@ -178,6 +186,25 @@ test('a joiner sends nothing to a group with a hidden member (ME8)', { timeout }
   assert.equal((await ann.received())['Ben camera']?.frames ?? 0, 0)
 })
 
+test('another key under the ID of a member is refused', { skip: unless('e2ee'), timeout }, async () => {
+  const [ann, ben] = await meet(['Ben'])
+  // Eve is made to name Ben in her credential, and the node orders her KeyPackage in place of his leaf.
+  const { me } = await ben.state()
+  const asBen = (frame) => (frame.type === 'join.ok' ? { ...frame, participant: me } : frame)
+  ann.node.rewrite = (frame) => (frame.type === 'e2eeTask' && frame.add.length > 0
+    ? { ...frame, remove: [me], keep: frame.keep.filter((id) => id !== me), add: [{ ...frame.add[0], participant: me }] } : frame)
+  await enter('Eve', link(server, ann.room, 'Eve'), asBen)
+  await warns(ann, 'A different key was presented under the name of Ben')
+})
+
+test('a fallback is shown even if the node breaks the rest of the page', { skip: unless('e2ee'), timeout }, async () => {
+  const [ann] = await meet([])
+  ann.node.inject({ type: 'recording', recording: null })
+  ann.node.inject({ type: 'encryption', encryption: { ...ann.node.last('encryption').encryption, fallback: [null] } })
+  await ann.page.waitForSelector('.lock[data-protection=fallback]')
+  await ann.meets('.strip.encryption', 'Not end-to-end encrypted')
+})
+
 test('an earlier epoch is refused', { timeout }, async () => {
   const [ann, ben] = await meet(['Ben'])
   const code = await sameSecurityCode(people)
@@ -194,6 +221,7 @@ test('an earlier epoch is refused', { timeout }, async () => {
   ann.node.inject({ ...commit, epoch: commit.epoch + 1 })
   await warns(ann, 'An invalid key update was refused')
   await until('a new epoch', async () => await sameSecurityCode(people) !== code)
+  assert.ok((await ann.encryption()).log.some((change) => change.kind === 'restarted'))
   await ben.seesAndHears([ann])
 })
 
@@ -202,6 +230,7 @@ test('a fallback, a restart or a join without required is refused', { timeout },
   const lower = (frame) => (frame.encryption ? { ...frame, encryption: { ...frame.encryption, policy: 'preferred' } } : frame)
   const [ann, ben] = await meet(['Ben'], { Ann: lower })
   const { epoch } = await ben.encryption()
+  ben.node.ignores = ['e2ee.reset']
   await ann.do(() => window.sotto.setEncryption('required'))
   await warns(ben, 'tried to weaken the required encryption')
   await until('Ben stops sending', async () => (await ben.encryption()).mode === 'starting')

@@ -81,7 +81,30 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
   const scene = { asked: [], socket: null, seq: 0 }
   window.scene = scene
   /** An event, as the server would send it. */
-  scene.event = (type, fields) => scene.socket.say({ ...fields, type, seq: ++scene.seq })
+  const say = (type, fields) => scene.socket.say({ ...fields, type, seq: ++scene.seq })
+  let messages = Promise.resolve()
+  scene.event = (type, fields) => {
+    if (!['chat', 'caption'].includes(type) || fields.sealed) return say(type, fields)
+    messages = messages.then(async () => say(type, { ...fields, text: '', sealed: await seal(type, fields) }))
+  }
+
+  // The others' messages are encrypted under the page's chat key of epoch 1. The exporter derives it with two HMACs.
+  const chatKey = new Promise((resolve) => {
+    const sign = crypto.subtle.sign.bind(crypto.subtle)
+    let derived = false
+    crypto.subtle.sign = async (algorithm, key, data) => {
+      const [result, label] = [await sign(algorithm, key, data), new TextDecoder().decode(data)]
+      if (derived && label.includes('exported')) resolve(crypto.subtle.importKey('raw', result.slice(0, 16), 'AES-GCM', false, ['encrypt']))
+      derived = label.includes('sotto chat 1')
+      return result
+    }
+  })
+  async function seal(kind, { from, name, text, speaker, language, passage }) {
+    const [epoch, iv, utf8] = [[0, 0, 0, 1], crypto.getRandomValues(new Uint8Array(12)), (s) => new TextEncoder().encode(s)]
+    const parameters = { name: 'AES-GCM', iv, additionalData: Uint8Array.of(...epoch, ...utf8(kind)) }
+    const ciphertext = await crypto.subtle.encrypt(parameters, await chatKey, utf8(JSON.stringify({ from, name, text, speaker, language, passage })))
+    return btoa(String.fromCharCode(...epoch, ...iv, ...new Uint8Array(ciphertext)))
+  }
   scene.update = (id, set) => scene.event('updated', { participant: { ...window.sotto.roster.find((p) => p.id === id), ...set } })
   let lines = 100
   const replies = {
@@ -102,7 +125,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
       }
     },
     // The page is the only member of its MLS group.
-    'e2ee.key'() { scene.event('e2eeTask', { task: 1, epoch: 1, create: true, add: [], remove: [] }) },
+    'e2ee.key'() { scene.event('e2eeTask', { task: 1, epoch: 1, create: true, add: [], remove: [], keep: [] }) },
     'e2ee.commit'({ commit }) {
       scene.event('e2eeCommit', { epoch: 1, commit })
       scene.event('encryption', { encryption: { policy: 'preferred', step: 2, phase: 'execute', epoch: 1, fallback: [], ...joined.encryption } })

@@ -17,7 +17,14 @@ export function createStore<S, A>(initial: S, reduce: (state: S, action: A) => S
     scheduled = false;
     if (state === told) return;
     told = state;
-    for (const listener of [...listeners]) listener(state);
+    // One listener that throws must not keep the others, such as the security warnings, from the state.
+    for (const listener of [...listeners]) {
+      try {
+        listener(state);
+      } catch (e) {
+        reportError(e);
+      }
+    }
   };
 
   return {

@@ -1339,6 +1339,8 @@ export interface E2EETaskEvent {
   create?: boolean;
   /** Participants whose leaves are to be removed. */
   remove: string[];
+  /** Participants whose leaves stay. Any other leaf is removed too, whichever commit left it there. */
+  keep: string[];
   add: E2EEAdd[];
 }
 

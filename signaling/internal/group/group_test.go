@@ -240,7 +240,7 @@ func TestOneReportReplacesALeafAndAMajorityRestarts(t *testing.T) {
 	r := newRig(t, wire.EncryptionPreferred, "a", "b", "c", "d")
 	r.must(r.Reset("b", r.commits.epoch, r.now))
 	r.run(time.Second)
-	r.wantTasks("a: -b", "a: +b")
+	r.wantTasks("c: -b", "c: +b")
 	r.wantAgreement()
 
 	epoch := r.commits.epoch
@@ -249,10 +249,26 @@ func TestOneReportReplacesALeafAndAMajorityRestarts(t *testing.T) {
 	if r.counts[Restarted] != 0 {
 		t.Fatal("one member restarted the group")
 	}
-	r.must(r.Reset("c", epoch, r.now))
+	r.must(r.Reset("a", epoch, r.now))
 	r.run(time.Second)
-	r.wantTasks("a: -b", "b: create +a +c +d")
+	r.wantTasks("d: -b", "d: create +a +b +c")
 	r.wantAgreement()
+}
+
+func TestRepeatedResetsAreSlowedDown(t *testing.T) {
+	r := newRig(t, wire.EncryptionPreferred, "a", "b", "c", "d")
+	before := r.commits.epoch
+	for range 6000 {
+		r.must(r.Reset("d", r.commits.epoch, r.now))
+		r.run(10 * time.Millisecond)
+	}
+	if n := r.commits.epoch - before; n > 16 {
+		t.Errorf("one member caused %d commits in a minute", n)
+	}
+	r.join("e")
+	if task := r.task(r.log[len(r.log)-1][:1]); len(task.Add) != 1 || !slices.Equal(task.Keep, []string{"a", "b", "c"}) {
+		t.Errorf("a joiner waits for the backoff of another member: %+v", task)
+	}
 }
 
 func TestRefusedKeyPackageGetsASecondOpinion(t *testing.T) {
@@ -345,6 +361,8 @@ func TestBadRequests(t *testing.T) {
 	wantCode(t, r.OfferKeyPackage("x", "k", r.now), wire.Conflict)
 	wantCode(t, r.OfferKeyPackage("a", "k", r.now), wire.Conflict)
 	wantCode(t, r.OfferKeyPackage("b", "", r.now), wire.BadRequest)
+	wantCode(t, r.OfferKeyPackage("b", "<", r.now), wire.BadRequest)
+	wantCode(t, r.Commit("a", &wire.E2EECommit{Task: task, Commit: "<", Welcome: "w"}, r.now), wire.BadRequest)
 	wantCode(t, r.Ready("a", 1000, r.now), wire.BadRequest)
 	wantCode(t, r.Commit("b", &wire.E2EECommit{Task: task, Commit: "c", Welcome: "w"}, r.now), wire.Conflict)
 	wantCode(t, r.Commit("a", &wire.E2EECommit{Task: task, Welcome: "w"}, r.now), wire.BadRequest)
@@ -385,7 +403,7 @@ func TestGroupConverges(t *testing.T) {
 		for _, m := range r.members {
 			r.SetConnected(m.id, true, r.now)
 		}
-		r.run(2 * time.Second)
+		r.run(70 * time.Second) // the longest backoff
 		r.wantAgreement()
 	})
 }

@@ -2,6 +2,7 @@ package group
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -13,8 +14,8 @@ func (g *Group) OfferKeyPackage(id, keyPackage string, now time.Time) *wire.Erro
 	switch {
 	case err != nil:
 		return err
-	case keyPackage == "":
-		return &wire.Error{Code: wire.BadRequest, Message: "field keyPackage is empty"}
+	case keyPackage == "" || !IsBase64URL(keyPackage):
+		return &wire.Error{Code: wire.BadRequest, Message: "field keyPackage: want base64url"}
 	case m.hasLeaf || m.keyPackage != "":
 		return &wire.Error{Code: wire.Conflict, Message: "the client is a member or has sent a KeyPackage already"}
 	}
@@ -38,6 +39,8 @@ func (g *Group) Commit(id string, r *wire.E2EECommit, now time.Time) *wire.Error
 	switch {
 	case len(t.commit)+len(t.welcome)+len(t.chatKeys) > maxCommitBytes:
 		return &wire.Error{Code: wire.TooLarge, Message: "the commit and its Welcome exceed 1 MiB"}
+	case !IsBase64URL(r.Commit) || !IsBase64URL(r.Welcome) || !IsBase64URL(r.ChatKeys):
+		return &wire.Error{Code: wire.BadRequest, Message: "fields commit, welcome and chatKeys: want base64url"}
 	case r.More:
 		g.commits.tasks[id] = t
 		return nil
@@ -60,13 +63,16 @@ func (g *Group) Reset(id string, epoch int64, now time.Time) *wire.Error {
 	}
 	g.out.Count(ResetReported)
 	s := &g.commits
+	m.backOff(now)
 	if epoch == s.epoch && id != s.committer {
 		s.rejections++
-	}
-	if 2*s.rejections > s.receivers {
-		if committer := g.find(s.committer); committer != nil {
+		// The node cannot tell which of the two is at fault, so others commit before either.
+		m.demerits++
+		if committer := g.find(s.committer); committer != nil && s.rejections == 1 {
 			committer.demerits++
 		}
+	}
+	if 2*s.rejections > s.receivers {
 		s.restart(wire.ResetRestart, now)
 	} else {
 		s.dropLeaf(m)
@@ -74,4 +80,12 @@ func (g *Group) Reset(id string, epoch int64, now time.Time) *wire.Error {
 	}
 	g.Advance(now)
 	return nil
+}
+
+// IsBase64URL reports whether a string has only characters of unpadded base64url. Others could
+// grow sixfold as JSON escapes and overflow the receivers' queues.
+func IsBase64URL(s string) bool {
+	return !strings.ContainsFunc(s, func(c rune) bool {
+		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '-' && c != '_'
+	})
 }

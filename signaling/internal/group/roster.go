@@ -2,6 +2,7 @@ package group
 
 import (
 	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -13,14 +14,24 @@ type member struct {
 	hasLeaf    bool
 	keyed      bool // it has been able to use the media
 	connected  bool
-	stalled    bool // missed a deadline and has sent nothing since
-	demerits   int  // commits of its making that others rejected, and Adds that it refused
-	refusals   int  // times that its current KeyPackage was refused
+	stalled    bool      // missed a deadline and has sent nothing since
+	demerits   int       // commits of its making that others rejected, and Adds that it refused
+	refusals   int       // times that its current KeyPackage was refused
+	resets     int       // times that it asked for a new leaf or was refused one
+	addAt      time.Time // before which it is not added again
 	ackedStep  int64
 }
 
 // responsive reports whether the member is worth waiting for.
 func (m *member) responsive() bool { return m.connected && !m.stalled }
+
+// backOff delays the member's next Add, from the third time on and then twice as long each time,
+// so that one member cannot keep the others busy with commits.
+func (m *member) backOff(now time.Time) {
+	if m.resets++; m.resets > 2 {
+		m.addAt = now.Add(time.Second << min(m.resets-3, 6))
+	}
+}
 
 // roster is the participants that support end-to-end encryption.
 type roster struct {
@@ -62,4 +73,10 @@ func (r *roster) hasLeaves() bool {
 
 func (r *roster) hasJoiners() bool {
 	return slices.ContainsFunc(r.members, func(m *member) bool { return m.keyPackage != "" })
+}
+
+// firstAddAt returns the earliest time at which a joiner may be added. There must be a joiner.
+func (r *roster) firstAddAt() time.Time {
+	joiners := slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return m.keyPackage == "" })
+	return slices.MinFunc(joiners, func(a, b *member) int { return a.addAt.Compare(b.addAt) }).addAt
 }

@@ -84,7 +84,7 @@ func (s *sequencer) acceptCommit(committer *member, t task, refused []string, no
 		case slices.Contains(refused, add.Participant):
 			committer.demerits++ // another member gives a second opinion
 			if current {
-				s.countRefusal(m)
+				s.countRefusal(m, now)
 			}
 		case current:
 			m.hasLeaf, m.keyPackage = true, ""
@@ -99,9 +99,10 @@ func (s *sequencer) acceptCommit(committer *member, t task, refused []string, no
 	}
 }
 
-func (s *sequencer) countRefusal(m *member) {
+func (s *sequencer) countRefusal(m *member, now time.Time) {
 	if m.refusals++; m.refusals == maxRefusals {
 		m.keyPackage = ""
+		m.backOff(now)
 		s.out.Send(&wire.E2EEExcluded{Reason: wire.ResetRefused}, m.id)
 	}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // membershipChanging reports whether a commit that adds or removes a member is due.
-func (s *sequencer) membershipChanging() bool {
-	return s.hasJoiners() || len(s.staleLeaves) > 0 && s.hasLeaves()
+func (s *sequencer) membershipChanging(now time.Time) bool {
+	return s.hasJoiners() && !s.firstAddAt().After(now) || len(s.staleLeaves) > 0 && s.hasLeaves()
 }
 
 // commitDueAt returns when the next commit is to be ordered, if one is needed.
@@ -17,16 +17,18 @@ func (s *sequencer) commitDueAt() (at time.Time, needed bool) {
 	switch {
 	case s.paused:
 		return time.Time{}, false
+	case !s.hasLeaves() && !s.hasJoiners():
+		return time.Time{}, false
 	case !s.hasLeaves():
 		// After a restart the members enter the new group together, so that their media goes on.
 		if slices.ContainsFunc(s.members, func(m *member) bool { return m.keyPackage == "" && m.responsive() }) {
-			return s.regroupUntil, s.hasJoiners()
+			return latest(s.regroupUntil, s.firstAddAt()), true
 		}
-		return time.Time{}, s.hasJoiners()
+		return s.firstAddAt(), true
 	case len(s.staleLeaves) > 0:
 		return time.Time{}, true
 	case s.hasJoiners():
-		return s.nextAddAt, true
+		return latest(s.nextAddAt, s.firstAddAt()), true
 	}
 	return s.epochAt.Add(epochLifetime), true
 }
@@ -76,17 +78,19 @@ func (s *sequencer) orderCommit(now time.Time) {
 		s.orderedAt, s.tasks = now, map[string]task{}
 	}
 	create := !s.hasLeaves()
-	committer := s.chooseCommitter(create)
+	committer := s.chooseCommitter(create, now)
 	if committer == nil {
 		return
 	}
 	s.lastTask++
 	t := wire.E2EETask{Task: s.lastTask, Epoch: s.epoch + 1, Create: create}
 	if !create {
-		t.Remove = slices.Clone(s.staleLeaves)
+		t.Remove, t.Keep = slices.Clone(s.staleLeaves), s.selectIDs(func(m *member) bool { return m.hasLeaf })
 	}
 	for _, m := range s.members {
-		if m.keyPackage != "" && m != committer && len(t.Add) < maxAdds {
+		// A member keeps its signature key, so its new leaf follows the removal of the old one.
+		ready := m.keyPackage != "" && !m.addAt.After(now) && !slices.Contains(t.Remove, m.id)
+		if ready && m != committer && len(t.Add) < maxAdds {
 			t.Add = append(t.Add, wire.E2EEAdd{Participant: m.id, KeyPackage: m.keyPackage})
 		}
 	}
@@ -100,11 +104,11 @@ func (s *sequencer) orderCommit(now time.Time) {
 
 // chooseCommitter returns the connected member without a task that has the best record, and of
 // those the one that joined first; nil if there is none.
-func (s *sequencer) chooseCommitter(create bool) *member {
+func (s *sequencer) chooseCommitter(create bool, now time.Time) *member {
 	var best *member
 	for _, m := range s.members {
 		_, asked := s.tasks[m.id]
-		able := m.hasLeaf || create && m.keyPackage != ""
+		able := m.hasLeaf || create && m.keyPackage != "" && !m.addAt.After(now)
 		if asked || !able || !m.connected {
 			continue
 		}

@@ -64,7 +64,7 @@ func (g *Group) advanceTransition(now time.Time) {
 			g.beginStep(wire.PhaseExecute, now)
 		case !t.settled:
 			g.settle(now)
-		case len(t.fallback) > 0 && len(g.listCauses()) == 0 && !g.commits.membershipChanging():
+		case len(t.fallback) > 0 && len(g.listCauses()) == 0 && !g.commits.membershipChanging(now):
 			// The group catches up first, or senders would return to an outdated epoch.
 			g.beginTransition(nil, now)
 		case len(t.fallback) == 0 && t.epoch != g.commits.epoch:

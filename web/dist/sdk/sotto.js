@@ -2846,23 +2846,20 @@ var tr = class {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, nr = 3, rr = 10, ir = 3, ar = 8, or = class {
+}, nr = 3, rr = 10, ir = 3, ar = 30, or = class {
 	history = [];
 	observe(e, t) {
-		let n = e.flatMap((e) => {
-			let n = t(e.mid);
-			return n ? [{
-				report: e,
-				owner: n
-			}] : [];
-		});
-		return this.history = [...this.history, n].slice(-10), n.flatMap((e) => {
-			let { participant: t } = e.owner, n = this.history.map((n) => n.find((n) => n.report.mid === e.report.mid && n.owner.participant === t)), r = (e) => n.reduce((t, n) => t + (n?.report[e] ?? 0), 0), i = (e, t) => n.length >= e && n.slice(-e).every((e) => e !== void 0 && t(e));
+		let n = e.flatMap((e) => t(e.mid).map((t) => ({
+			report: e,
+			owner: t
+		})));
+		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
+			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && r("forged") >= nr],
-				["replayed", e.report.replayed > 0 && r("replayed") >= rr],
-				["swapped", i(ir, (t) => sr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", i(ar, ({ report: e }) => e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= nr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= rr],
+				["swapped", a(ir, (t) => sr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(ar, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -3040,16 +3037,19 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		}
 		return this.issuer;
 	}
-}, Sr = 4096, Cr = class extends Error {
+}, Sr = 4096, j = class extends Error {
 	kind;
-	constructor(e, t) {
-		super(t), this.kind = e;
+	member;
+	constructor(e, t, n = "") {
+		super(t), this.member = n, this.kind = e;
 	}
-}, wr = class {
+}, Cr = class {
 	mls;
 	room;
 	self;
 	hooks;
+	signatureKeys = /* @__PURE__ */ new Map();
+	lastApplicant = null;
 	applicant = null;
 	entered = null;
 	pending = null;
@@ -3061,7 +3061,7 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = await this.mls.newApplicant(async (e) => Je(this.self, await this.hooks.prove(e))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Je(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
@@ -3070,8 +3070,8 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new Cr("handshake", "the task does not fit the group");
-		let n = Tr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && e.remove.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new j("handshake", "the task does not fit the group");
+		let n = wr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3088,45 +3088,75 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		this.checkOrder(e);
 		let { pending: n } = this;
 		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new Cr("handshake", "a commit arrived outside the group");
+		if (!this.entered) throw new j("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new Cr("handshake", "a Welcome arrived without a KeyPackage");
+		if (this.checkOrder(e), !this.applicant) throw new j("handshake", "a Welcome arrived without a KeyPackage");
 		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new Cr("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new j("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = Ye((await this.mls.inspect(C(t))).credential);
-			return n.participant === e && this.hooks.mayAdd(n);
+			let n = await this.mls.inspect(C(t)), r = Ye(n.credential);
+			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant === e && !this.isImpostor(n) && this.hooks.mayAdd(r);
 		} catch {
 			return !1;
 		}
 	}
+	isImpostor({ credential: e, signatureKey: t }) {
+		let n = this.signatureKeys.get(Ye(e).participant);
+		return n !== void 0 && !Fe(n, t);
+	}
 	enter(e, t) {
 		let { room: n, pin: r, epochOffset: i } = We(t.groupId);
-		if (s(r, this.hooks.pin())) throw new Cr("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || e !== i + t.epoch) throw new Cr("handshake", "the group is of another room or epoch");
-		let a = {
+		if (s(r, this.hooks.pin())) throw new j("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new j("handshake", "the group is of another room, policy or epoch");
+		let a = t.leaves.find((e) => this.isImpostor(e));
+		if (a) throw new j("impostor", "a participant has another signature key", Ye(a.credential).name);
+		let o = {
 			number: e,
-			pin: r,
 			mls: t,
-			members: Tr(t)
+			members: wr(t)
 		};
-		return this.leave(), this.entered = a, this.lastEpoch = e, a;
+		for (let e of t.leaves) this.signatureKeys.set(Ye(e.credential).participant, e.signatureKey);
+		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Tr({ leaves: e }) {
+function wr({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, Ye(e.credential)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new Cr("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Sr)) throw new Cr("handshake", "the group is too large");
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new j("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Sr)) throw new j("handshake", "the group is too large");
 	return t;
+}
+function Tr(e, t, n, r) {
+	let i = Date.now(), a = (e, t) => {
+		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
+		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
+	};
+	return [
+		...n ? [{
+			at: i,
+			kind: "restarted",
+			name: ""
+		}] : [],
+		...a(e, t).map(({ name: e }) => ({
+			at: i,
+			kind: "removed",
+			name: e
+		})),
+		...a(t, e).map(({ name: e, participant: t }) => ({
+			at: i,
+			kind: "added",
+			name: e,
+			...!r(t) && { unlisted: !0 }
+		}))
+	];
 }
 // src/wire.ts
 var Er = "sotto.v1", Dr = {
@@ -3163,20 +3193,20 @@ var Er = "sotto.v1", Dr = {
 			passage: r
 		});
 	}
-	async openChat(e) {
-		if (!e.sealed) return this.hooks.plaintextAllowed() ? e : null;
-		let t = await this.open("chat", e.sealed, e.id, e.name, {
+	async openChat(e, t) {
+		if (!e.sealed) return await this.hooks.plaintextAllowed(t) ? e : null;
+		let n = await this.open("chat", e.sealed, e.id, e.name, {
 			from: e.from,
 			line: e.edited ? e.id : void 0
 		});
-		return t && {
+		return n && {
 			...e,
-			text: t.text,
-			name: qe(String(t.name ?? ""))
+			text: n.text,
+			name: qe(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
-		if (!e.sealed) return this.hooks.plaintextAllowed() ? e : null;
+		if (!e.sealed) return await this.hooks.plaintextAllowed(!0) ? e : null;
 		let n = t ? {
 			from: t.from,
 			line: e.id
@@ -3187,7 +3217,7 @@ var Er = "sotto.v1", Dr = {
 		};
 	}
 	async openCaption(e) {
-		if (!e.sealed) return this.hooks.plaintextAllowed() ? e : null;
+		if (!e.sealed) return await this.hooks.plaintextAllowed(!0) ? e : null;
 		let { from: t, speaker: n, language: r, passage: i } = e, a = await this.open("caption", e.sealed, null, "", {
 			from: t,
 			speaker: n,
@@ -3231,6 +3261,7 @@ var Er = "sotto.v1", Dr = {
 }, jr = 15e3, Mr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
+	departedAt = /* @__PURE__ */ new Map();
 	breakoutsOpen = !1;
 	breakoutsClosedAt = -Infinity;
 	update(e, t, n) {
@@ -3239,8 +3270,16 @@ var Er = "sotto.v1", Dr = {
 		for (let [e, t] of this.leftAt) n - t > jr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
+	noteDeparture(e, t) {
+		this.departedAt.has(e) || this.departedAt.set(e, t);
+	}
+	wasListed(e) {
+		return this.present.has(e) || this.leftAt.has(e);
+	}
 	knows(e, t) {
-		return this.breakoutsOpen || this.present.has(e) ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= jr;
+		if (this.present.has(e)) return !0;
+		let n = this.departedAt.get(e);
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= jr : t - n <= jr;
 	}
 }, Nr = class {
 	messages;
@@ -3295,14 +3334,14 @@ var Er = "sotto.v1", Dr = {
 	}
 	async open(e) {
 		switch (e.type) {
-			case "chat": return this.messages.openChat(e);
+			case "chat": return this.messages.openChat(e, !0);
 			case "chatEdited": return this.messages.openEdit(e, this.state().chat.find((t) => t.id === e.id));
 			case "caption": return this.messages.openCaption(e);
 			default: return e;
 		}
 	}
 	async openHistory(e, t = !0) {
-		let { inbox: n } = this, r = await Promise.all(e.lines.map((e) => this.messages.openChat(e)));
+		let { inbox: n } = this, r = await Promise.all(e.lines.map((e) => this.messages.openChat(e, !1)));
 		return t && n !== this.inbox ? this.openHistory(await this.send("history", {}), !1) : {
 			...e,
 			lines: r.filter((e) => e !== null)
@@ -3352,7 +3391,13 @@ var Er = "sotto.v1", Dr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Lr = 6e4, Rr = 15e3, zr = 5e3, Br = 1e3, Vr = /* @__PURE__ */ new Uint8Array(), Hr = (e) => e.exportSecret("sotto chat history 1", Vr, 16), Ur = class {
+}, Lr = 6e4, Rr = 15e3, zr = 5e3, Br = 1e3, Vr = [
+	"policy",
+	"client",
+	"whip",
+	"whep",
+	"recording"
+], Hr = /* @__PURE__ */ new Uint8Array(), Ur = (e) => e.exportSecret("sotto chat history 1", Hr, 16), Wr = class {
 	frames;
 	text;
 	store;
@@ -3374,7 +3419,7 @@ var Er = "sotto.v1", Dr = {
 		this.store = t, this.hooks = a, this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Ir(this.frames, () => this.publish()), this.identities = new xr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new wr(e.mls, n, {
+		}), this.transitions = new Ir(this.frames, () => this.publish()), this.identities = new xr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Cr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3390,12 +3435,16 @@ var Er = "sotto.v1", Dr = {
 					kind: "hidden",
 					name: e.name
 				}), t;
-			}
+			},
+			refusedImpostor: ({ name: e }) => this.alarm({
+				kind: "impostor",
+				name: e
+			})
 		});
 		let o = new Ar(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
-			plaintextAllowed: () => this.pin === "",
+			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
 		this.text = new Nr(o, a.request, () => t.get());
@@ -3408,16 +3457,17 @@ var Er = "sotto.v1", Dr = {
 	}
 	handle(e) {
 		switch (e.type) {
+			case "left": return e.reason !== "moved" && this.rosterWatch.noteDeparture(e.participant, performance.now()), this.noteRoster();
 			case "joined":
-			case "left":
+			case "updated":
 			case "moved":
 			case "breakouts": return this.noteRoster();
 			case "encryption": return this.enqueue(async () => {
 				await this.follow(e.encryption), this.send(this.hooks.request("e2ee.ready", { step: e.encryption.step }));
 			});
 			case "e2eeTask": return this.enqueue(() => this.commit(e));
-			case "e2eeCommit": return this.enqueue(() => this.advance(e.epoch, this.membership.applyCommit(e.epoch, e.commit), ""));
-			case "e2eeWelcome": return this.enqueue(() => this.advance(e.epoch, this.membership.applyWelcome(e.epoch, e.welcome), e.chatKeys));
+			case "e2eeCommit": return this.enqueue(() => this.advance(e.epoch, () => this.membership.applyCommit(e.epoch, e.commit), ""));
+			case "e2eeWelcome": return this.enqueue(() => this.advance(e.epoch, () => this.membership.applyWelcome(e.epoch, e.welcome), e.chatKeys));
 			case "e2eeReset":
 				if (e.reason !== "refused") return this.enqueue(() => this.offerKeyPackage());
 				this.alarm({
@@ -3454,8 +3504,11 @@ var Er = "sotto.v1", Dr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			v("e2ee failed", String(e)), this.alarm({
-				kind: e instanceof Cr ? e.kind : "handshake",
+			v("e2ee failed", String(e)), this.alarm(e instanceof j ? {
+				kind: e.kind,
+				name: e.member
+			} : {
+				kind: "handshake",
 				name: ""
 			});
 		}).then(() => this.publish());
@@ -3464,7 +3517,7 @@ var Er = "sotto.v1", Dr = {
 		e.catch((e) => v("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new Cr("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new j("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3474,7 +3527,7 @@ var Er = "sotto.v1", Dr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: e.fallback,
+			causes: Gr(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3489,7 +3542,7 @@ var Er = "sotto.v1", Dr = {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Hr(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await Ur(r)) : ""
 		};
 		for (let t = !0; t;) {
 			let n = { ...a }, r = Lr;
@@ -3507,18 +3560,20 @@ var Er = "sotto.v1", Dr = {
 		}
 	}
 	async advance(e, t, n) {
-		let r = await t.catch((t) => {
-			throw t instanceof Cr && ["rollback", "downgrade"].includes(t.kind) || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
-		}), { mls: i, members: a } = r;
-		this.identities.noteLeaves(i.leaves), await this.raisePin(r.pin), this.chatKeys.add(e, await i.exportSecret("sotto chat 1", Vr, 16)), n && await this.chatKeys.unwrap(await Hr(i), n, e).catch(() => this.alarm({
+		let r = this.membership.current !== null, i = await t().catch((t) => {
+			throw t instanceof j && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+		}), { mls: a, members: o } = i;
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Hr, 16)), n && await this.chatKeys.unwrap(await Ur(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
-			ownLeaf: i.ownLeaf,
-			baseKey: await i.exportSecret("SFrame 1.0 Base Key", Vr, 16),
-			senders: new Map([...a].map(([e, t]) => [e, t.participant]))
-		}), v("e2ee epoch", e), this.update({ log: Wr(this.previous, r) }), this.previous = r, this.checkRoster(), await this.transitions.entered(e);
+			ownLeaf: a.ownLeaf,
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Hr, 16),
+			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
+		}), v("e2ee epoch", e);
+		let s = !r && this.store.get().encryption.log.length > 0;
+		this.update({ log: Tr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3534,7 +3589,7 @@ var Er = "sotto.v1", Dr = {
 	}
 	noteRoster() {
 		let { people: e, breakouts: t } = this.store.get();
-		this.identities.noteRoster(e.map((e) => e.id)), this.rosterWatch.update(e.map((e) => e.id), t.rooms.length > 0, performance.now());
+		this.identities.noteRoster(e.map((e) => e.id)), this.rosterWatch.update(e.filter((e) => !e.broadcast).map((e) => e.id), t.rooms.length > 0, performance.now());
 	}
 	checkRoster() {
 		let e = (this.inFallback ? [] : [...this.previous?.members.values() ?? []]).filter((e) => !this.rosterWatch.knows(e.participant, performance.now()));
@@ -3543,16 +3598,17 @@ var Er = "sotto.v1", Dr = {
 				kind: "hidden",
 				name: t
 			});
-			this.update({ set: { paused: e.length > 0 } }), this.transitions.pause(e.length > 0);
+			this.update({ set: { paused: e.length > 0 } }), this.transitions.pause(e.length > 0), e.length > 0 && this.send(this.hooks.request("e2ee.reset", { epoch: this.previous?.number ?? 0 }));
 		}
 	}
 	checkFrames(e) {
 		let { slots: t, people: n, link: r } = this.store.get(), i = this.frameWatch.observe(r === "open" ? e : [], (e) => {
-			let r = t.find((t) => t.mid === e), i = n.find((e) => e.id === r?.participant)?.tracks.find((e) => e.id === r?.track)?.source;
-			return r && i ? {
-				participant: r.participant,
-				source: i
-			} : null;
+			let r = t.filter((t) => t.mid === e).map((e) => e.track);
+			return n.flatMap((e) => e.tracks.filter((e) => r.includes(e.id)).map(({ source: t }) => ({
+				participant: e.id,
+				source: t,
+				connected: e.connected
+			})));
 		});
 		for (let { kind: e, participant: t } of i) this.alarm({
 			kind: e,
@@ -3583,66 +3639,49 @@ var Er = "sotto.v1", Dr = {
 		});
 	}
 };
-function Wr(e, t) {
-	let n = Date.now(), r = (e, t) => {
-		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
-		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
-	};
-	return [
-		...e !== null && !Fe(e.mls.groupId, t.mls.groupId) ? [{
-			at: n,
-			kind: "restarted",
-			name: ""
-		}] : [],
-		...r(e, t).map(({ name: e }) => ({
-			at: n,
-			kind: "removed",
-			name: e
-		})),
-		...r(t, e).map(({ name: e }) => ({
-			at: n,
-			kind: "added",
-			name: e
-		}))
-	];
+function Gr({ fallback: e }) {
+	return Array.from(e.slice(0, 16), (e) => ({
+		kind: Vr.find((t) => t === e?.kind) ?? "policy",
+		name: typeof e?.name == "string" ? e.name : ""
+	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var Gr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", Kr = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Gr], { type: "text/javascript;charset=utf-8" });
-function qr(e) {
+var Kr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", qr = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Kr], { type: "text/javascript;charset=utf-8" });
+function Jr(e) {
 	let t;
 	try {
-		if (t = Kr && (self.URL || self.webkitURL).createObjectURL(Kr), !t) throw "";
+		if (t = qr && (self.URL || self.webkitURL).createObjectURL(qr), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Gr), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Kr), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var Jr = 1e4, Yr = { encodedInsertableStreams: !0 };
-function Xr(e) {
-	return new Qr(e);
+var Yr = 1e4, Xr = { encodedInsertableStreams: !0 };
+function Zr(e) {
+	return new $r(e);
 }
-async function Zr() {
+async function Qr() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new qr();
+		e = new Jr();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), Jr), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), Yr), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var Qr = class {
+var $r = class {
 	hooks;
-	worker = new qr();
+	worker = new Jr();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3701,18 +3740,18 @@ var Qr = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && $r(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ei(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function $r(e) {
+async function ei(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function j(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3721,7 +3760,7 @@ function j(e, t) {
 		}
 	};
 }
-function M(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3741,7 +3780,7 @@ function M(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function N(e, t) {
+function P(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3750,13 +3789,13 @@ function N(e, t) {
 		}
 	};
 }
-function P(e, t) {
-	return ti(e, t, (e, t) => t);
+function F(e, t) {
+	return ni(e, t, (e, t) => t);
 }
-function ei(e, t) {
+function ti(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ti(e, t, n) {
+function ni(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3768,23 +3807,23 @@ function ti(e, t, n) {
 		}
 	};
 }
-function ni(e) {
+function ri(e) {
 	return () => [e, 0];
 }
-function ri() {
+function ii() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function F(e) {
+function I(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function I(e, t) {
+function L(e, t) {
 	return (n) => e(t(n));
 }
-function L(e, t) {
+function R(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3796,17 +3835,17 @@ function L(e, t) {
 		return [i, a];
 	};
 }
-function ii(e) {
-	return (t) => L(e, (e) => e)(t);
+function ai(e) {
+	return (t) => R(e, (e) => e)(t);
 }
-var ai = [0, () => {}], oi = (e) => [1, (t, n) => {
+var oi = [0, () => {}], si = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], si = (e, t) => {
+}], ci = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, R = (e) => [2, (t, n) => {
+}, z = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], z = (e, t) => {
+}], li = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -3815,16 +3854,16 @@ var ai = [0, () => {}], oi = (e) => [1, (t, n) => {
 	}
 }, B = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], ci = (e, t) => {
+}], ui = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, li = (e) => [8, (t, n) => {
+}, di = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], ui = (e, t) => {
+}], fi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -3832,12 +3871,12 @@ var ai = [0, () => {}], oi = (e) => [1, (t, n) => {
 		return;
 	}
 }, V = (e) => {
-	let [t, n] = di(e.length);
+	let [t, n] = pi(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function di(e) {
+function pi(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3851,7 +3890,7 @@ function di(e) {
 	}];
 	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function fi(e, t = 0) {
+function mi(e, t = 0) {
 	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -3876,7 +3915,7 @@ function fi(e, t = 0) {
 }
 var H = (e, t) => {
 	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = fi(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = mi(e, t), i = r + n;
 	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -3889,7 +3928,7 @@ function U(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = di(n);
+		let [i, a] = pi(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -3909,42 +3948,42 @@ function W(e) {
 		return [s, a];
 	};
 }
-function pi(e) {
-	return L([U(L([I(V, jn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function hi(e) {
+	return R([U(R([L(V, jn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function mi(e) {
-	return j(W(M([j(H, An), e], (e, t) => [e, t])), (e) => {
+function gi(e) {
+	return M(W(N([M(H, An), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function hi(e, t) {
-	return I(U(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+function _i(e, t) {
+	return L(U(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function gi(e, t) {
-	return j(W(M([e, t], (e, t) => [e, t])), (e) => {
+function vi(e, t) {
+	return M(W(N([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function _i(e) {
-	return I(U(L([li, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function yi(e) {
+	return L(U(R([di, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function vi(e) {
-	return j(W(M([ui, e], (e, t) => [e, t])), (e) => new Map(e));
+function bi(e) {
+	return M(W(N([fi, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function yi(e, t, n) {
-	return n.digest(bi(e, t));
+function xi(e, t, n) {
+	return n.digest(Si(e, t));
 }
-function bi(e, t) {
+function Si(e, t) {
 	let n = new TextEncoder().encode(e);
-	return F(ii([V, V]))([n, t]);
+	return I(ai([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function xi(e) {
+function Ci(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -3957,9 +3996,9 @@ function xi(e) {
 		}];
 	};
 }
-function Si(e) {
+function wi(e) {
 	return (t, n) => {
-		if (si(t, n)?.[0] == 1) {
+		if (ci(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -3967,29 +4006,29 @@ function Si(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Ci(e) {
-	return (t) => Object.values(e).includes(t) ? wi(e)[t] : void 0;
+function Ti(e) {
+	return (t) => Object.values(e).includes(t) ? Ei(e)[t] : void 0;
 }
-function wi(e) {
+function Ei(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Ti(e) {
+function Di(e) {
 	return (t) => {
-		let n = Ci(e)(t);
+		let n = Ti(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Ei(e) {
+function Oi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Di = {
+var ki = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4009,13 +4048,13 @@ var Di = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Oi = I(R, Ei(Di)), ki = N(z, Ti(Di)), Ai = {
+}, Ai = L(z, Oi(ki)), ji = P(li, Di(ki)), Mi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, ji = I(R, (e) => Ai[e]), Mi = N(z, Ci(Ai));
+}, Ni = L(z, (e) => Mi[e]), Pi = P(li, Ti(Mi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function G(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4024,210 +4063,210 @@ function G(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Ni = (e) => typeof e == "number" ? R(e) : ji(e), Pi = ei(Mi, z), Fi = L([Ni, V], (e) => [e.extensionType, e.extensionData]), Ii = M([Pi, H], (e, t) => ({
+var Fi = (e) => typeof e == "number" ? z(e) : Ni(e), Ii = ti(Pi, li), Li = R([Fi, V], (e) => [e.extensionType, e.extensionData]), Ri = N([Ii, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Li(e, t) {
+function zi(e, t) {
 	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
 }
-function Ri(e, t) {
-	return e.length === t.length && e.every((e, n) => Li(e, t[n]));
+function Bi(e, t) {
+	return e.length === t.length && e.every((e, n) => zi(e, t[n]));
 }
-function zi(e, t) {
-	return e.filter((e) => !Bi(e.extensionType)).every((e) => t.extensions.includes(Vi(e.extensionType)));
+function Vi(e, t) {
+	return e.filter((e) => !Hi(e.extensionType)).every((e) => t.extensions.includes(Ui(e.extensionType)));
 }
-function Bi(e) {
+function Hi(e) {
 	return typeof e != "number";
 }
-function Vi(e) {
-	return typeof e == "number" ? e : Ai[e];
+function Ui(e) {
+	return typeof e == "number" ? e : Mi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Hi(e, t, n, r) {
-	return r.sign(e, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Wi(e, t, n, r) {
+	return r.sign(e, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Ui(e, t, n, r, i) {
-	return i.verify(e, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Gi(e, t, n, r, i) {
+	return i.verify(e, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Wi = { mls10: 1 }, Gi = I(R, (e) => Wi[e]), Ki = N(z, Ci(Wi)), qi = {
+var Ki = { mls10: 1 }, qi = L(z, (e) => Ki[e]), Ji = P(li, Ti(Ki)), Yi = {
 	basic: 1,
 	x509: 2
-}, Ji = I(R, Ei(qi)), Yi = N(z, Ti(qi)), Xi = L([
-	U(Gi),
-	U(Oi),
-	U(R),
-	U(R),
-	U(Ji)
+}, Xi = L(z, Oi(Yi)), Zi = P(li, Di(Yi)), Qi = R([
+	U(qi),
+	U(Ai),
+	U(z),
+	U(z),
+	U(Xi)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), Zi = M([
-	W(Ki),
-	W(ki),
-	W(z),
-	W(z),
-	W(Yi)
+]), $i = N([
+	W(Ji),
+	W(ji),
+	W(li),
+	W(li),
+	W(Zi)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), Qi = L([Ji, V], (e) => [e.credentialType, e.identity]), $i = L([Ji, U(V)], (e) => [e.credentialType, e.certificates]), ea = L([Ji, V], (e) => [e.credentialType, e.data]), ta = (e) => {
+})), ea = R([Xi, V], (e) => [e.credentialType, e.identity]), ta = R([Xi, U(V)], (e) => [e.credentialType, e.certificates]), na = R([Xi, V], (e) => [e.credentialType, e.data]), ra = (e) => {
 	switch (e.credentialType) {
-		case "basic": return Qi(e);
-		case "x509": return $i(e);
-		default: return ea(e);
+		case "basic": return ea(e);
+		case "x509": return ta(e);
+		default: return na(e);
 	}
-}, na = j(H, (e) => ({
+}, ia = M(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), ra = j(W(H), (e) => ({
+})), aa = M(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), ia = P(Yi, (e) => {
+})), oa = F(Zi, (e) => {
 	switch (e) {
-		case "basic": return na;
-		case "x509": return ra;
+		case "basic": return ia;
+		case "x509": return aa;
 	}
-}), aa = {
+}), sa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, oa = I(oi, (e) => aa[e]), sa = N(si, Ci(aa)), ca = L([li, li], (e) => [e.notBefore, e.notAfter]), la = M([ui, ui], (e, t) => ({
+}, ca = L(si, (e) => sa[e]), la = P(ci, Ti(sa)), ua = R([di, di], (e) => [e.notBefore, e.notAfter]), da = N([fi, fi], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), ua = {
+})), fa = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, da = L([
+}, pa = R([
 	V,
 	V,
-	ta,
-	Xi
+	ra,
+	Qi
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), fa = M([
+]), ma = N([
 	H,
 	H,
-	ia,
-	Zi
+	oa,
+	$i
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), pa = L([
-	oa,
+})), ha = R([
 	ca,
-	U(Fi)
+	ua,
+	U(Li)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), ma = L([oa, U(Fi)], (e) => [e.leafNodeSource, e.extensions]), ha = L([
-	oa,
+]), ga = R([ca, U(Li)], (e) => [e.leafNodeSource, e.extensions]), _a = R([
+	ca,
 	V,
-	U(Fi)
+	U(Li)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), ga = (e) => {
+]), va = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return pa(e);
-		case "update": return ma(e);
-		case "commit": return ha(e);
+		case "key_package": return ha(e);
+		case "update": return ga(e);
+		case "commit": return _a(e);
 	}
-}, _a = M([la, W(Ii)], (e, t) => ({
+}, ya = N([da, W(Ri)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), va = j(W(Ii), (e) => ({
+})), ba = M(W(Ri), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), ya = M([H, W(Ii)], (e, t) => ({
+})), xa = N([H, W(Ri)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), ba = P(sa, (e) => {
+})), Sa = F(la, (e) => {
 	switch (e) {
-		case "key_package": return _a;
-		case "update": return va;
-		case "commit": return ya;
+		case "key_package": return ya;
+		case "update": return ba;
+		case "commit": return xa;
 	}
-}), xa = L([
-	ma,
+}), Ca = R([
+	ga,
 	V,
 	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Sa = L([
-	ha,
+]), wa = R([
+	_a,
 	V,
 	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ca = (e) => {
+]), Ta = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return pa(e);
-		case "update": return xa(e);
-		case "commit": return Sa(e);
+		case "key_package": return ha(e);
+		case "update": return Ca(e);
+		case "commit": return wa(e);
 	}
-}, wa = M([
-	va,
+}, Ea = N([
+	ba,
 	H,
-	ci
+	ui
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ta = M([
-	ya,
+})), Da = N([
+	xa,
 	H,
-	ci
+	ui
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-P(sa, (e) => {
+F(la, (e) => {
 	switch (e) {
-		case "key_package": return _a;
-		case "update": return wa;
-		case "commit": return Ta;
+		case "key_package": return ya;
+		case "update": return Ea;
+		case "commit": return Da;
 	}
 });
-var Ea = L([da, Ca], (e) => [e, e]), Da = L([
-	da,
-	ga,
+var Oa = R([pa, Ta], (e) => [e, e]), ka = R([
+	pa,
+	va,
 	V
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Oa = M([
-	fa,
-	ba,
+]), Aa = N([
+	ma,
+	Sa,
 	H
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), ka = N(Oa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Aa = N(Oa, (e) => e.leafNodeSource === "commit" ? e : void 0), ja = N(Oa, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Ma(e, t, n) {
+})), ja = P(Aa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ma = P(Aa, (e) => e.leafNodeSource === "commit" ? e : void 0), Na = P(Aa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Pa(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4247,66 +4286,66 @@ function Ma(e, t, n) {
 		};
 	}
 }
-async function Na(e, t, n) {
+async function Fa(e, t, n) {
 	return {
 		...e,
-		signature: await Hi(t, "LeafNodeTBS", F(Ea)(e), n)
+		signature: await Wi(t, "LeafNodeTBS", I(Oa)(e), n)
 	};
 }
-async function Pa(e, t, n) {
+async function Ia(e, t, n) {
 	return {
 		...e,
-		signature: await Hi(t, "LeafNodeTBS", F(Ea)(e), n)
+		signature: await Wi(t, "LeafNodeTBS", I(Oa)(e), n)
 	};
 }
-function Fa(e, t, n, r) {
-	return Ui(e.signaturePublicKey, "LeafNodeTBS", F(Ea)(Ma(e, t, n)), e.signature, r);
+function La(e, t, n, r) {
+	return Gi(e.signaturePublicKey, "LeafNodeTBS", I(Oa)(Pa(e, t, n)), e.signature, r);
 }
-function Ia(e, t) {
-	return Ui(e.signaturePublicKey, "LeafNodeTBS", F(Ea)(e), e.signature, t);
+function Ra(e, t) {
+	return Gi(e.signaturePublicKey, "LeafNodeTBS", I(Oa)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var La = L([
-	Gi,
-	Oi,
+var za = R([
+	qi,
+	Ai,
 	V,
-	Da,
-	U(Fi)
+	ka,
+	U(Li)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ra = M([
-	Ki,
-	ki,
+]), Ba = N([
+	Ji,
+	ji,
 	H,
-	ka,
-	W(Ii)
+	ja,
+	W(Ri)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), za = L([La, V], (e) => [e, e.signature]), Ba = M([Ra, H], (e, t) => ({
+})), Va = R([za, V], (e) => [e, e.signature]), Ha = N([Ba, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Va(e, t, n) {
+async function Ua(e, t, n) {
 	return {
 		...e,
-		signature: await Hi(t, "KeyPackageTBS", F(La)(e), n)
+		signature: await Wi(t, "KeyPackageTBS", I(za)(e), n)
 	};
 }
-async function Ha(e, t) {
-	return Ui(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(La)(e), e.signature, t);
+async function Wa(e, t) {
+	return Gi(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(za)(e), e.signature, t);
 }
-function Ua(e, t) {
-	return yi("MLS 1.0 KeyPackage Reference", F(za)(e), t);
+function Ga(e, t) {
+	return xi("MLS 1.0 KeyPackage Reference", I(Va)(e), t);
 }
-async function Wa(e, t, n, r, i, a, o) {
+async function Ka(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4321,11 +4360,11 @@ async function Wa(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Va({
+		publicPackage: await Ua({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Pa(u, i.signKey, a.signature),
+			leafNode: await Ia(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
@@ -4333,8 +4372,8 @@ async function Wa(e, t, n, r, i, a, o) {
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
 function K(e, t, n, r, i) {
-	return i.expand(e, F(ii([
-		R,
+	return i.expand(e, I(ai([
+		z,
 		V,
 		V
 	]))([
@@ -4346,73 +4385,73 @@ function K(e, t, n, r, i) {
 async function q(e, t, n) {
 	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function Ga(e, t, n, r, i) {
-	return K(e, t, F(B)(n), r, i);
+async function qa(e, t, n, r, i) {
+	return K(e, t, I(B)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Ka = {
+var Ja = {
 	external: 1,
 	resumption: 2
-}, qa = I(oi, (e) => Ka[e]), Ja = N(si, Ci(Ka)), Ya = {
+}, Ya = L(si, (e) => Ja[e]), Xa = P(ci, Ti(Ja)), Za = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Xa = I(oi, (e) => Ya[e]), Za = N(si, Ci(Ya)), Qa = L([qa, V], (e) => [e.psktype, e.pskId]), $a = L([
-	qa,
-	Xa,
+}, Qa = L(si, (e) => Za[e]), $a = P(ci, Ti(Za)), eo = R([Ya, V], (e) => [e.psktype, e.pskId]), to = R([
+	Ya,
+	Qa,
 	V,
-	li
+	di
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), eo = M([
-	Za,
+]), no = N([
+	$a,
 	H,
-	ui
+	fi
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), to = (e) => {
+})), ro = (e) => {
 	switch (e.psktype) {
-		case "external": return Qa(e);
-		case "resumption": return $a(e);
+		case "external": return eo(e);
+		case "resumption": return to(e);
 	}
-}, no = P(Ja, (e) => {
+}, io = F(Xa, (e) => {
 	switch (e) {
-		case "external": return j(H, (t) => ({
+		case "external": return M(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return j(eo, (t) => ({
+		case "resumption": return M(no, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), ro = L([to, V], (e) => [e, e.pskNonce]), io = M([no, H], (e, t) => ({
+}), ao = R([ro, V], (e) => [e, e.pskNonce]), oo = N([io, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), ao = L([
-	ro,
-	R,
-	R
+})), so = R([
+	ao,
+	z,
+	z
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function oo(e, t, n, r, i, a) {
+async function co(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", F(ao)({
+	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", I(so)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var so = {
+var lo = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4420,111 +4459,111 @@ var so = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, co = I(R, (e) => so[e]), lo = N(z, Ci(so)), uo = I(za, (e) => e.keyPackage), fo = j(Ba, (e) => ({ keyPackage: e })), po = I(Da, (e) => e.leafNode), mo = j(ja, (e) => ({ leafNode: e })), ho = I(B, (e) => e.removed), go = j(ci, (e) => ({ removed: e })), _o = I(ro, (e) => e.preSharedKeyId), vo = j(io, (e) => ({ preSharedKeyId: e })), yo = L([
+}, uo = L(z, (e) => lo[e]), fo = P(li, Ti(lo)), po = L(Va, (e) => e.keyPackage), mo = M(Ha, (e) => ({ keyPackage: e })), ho = L(ka, (e) => e.leafNode), go = M(Na, (e) => ({ leafNode: e })), _o = L(B, (e) => e.removed), vo = M(ui, (e) => ({ removed: e })), yo = L(ao, (e) => e.preSharedKeyId), bo = M(oo, (e) => ({ preSharedKeyId: e })), xo = R([
 	V,
-	Gi,
-	Oi,
-	U(Fi)
+	qi,
+	Ai,
+	U(Li)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), bo = M([
+]), So = N([
 	H,
-	Ki,
-	ki,
-	W(Ii)
+	Ji,
+	ji,
+	W(Ri)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), xo = I(V, (e) => e.kemOutput), So = j(H, (e) => ({ kemOutput: e })), Co = I(U(Fi), (e) => e.extensions), wo = j(W(Ii), (e) => ({ extensions: e })), To = L([co, uo], (e) => [e.proposalType, e.add]), Eo = L([co, po], (e) => [e.proposalType, e.update]), Do = L([co, ho], (e) => [e.proposalType, e.remove]), Oo = L([co, _o], (e) => [e.proposalType, e.psk]), ko = L([co, yo], (e) => [e.proposalType, e.reinit]), Ao = L([co, xo], (e) => [e.proposalType, e.externalInit]), jo = L([co, Co], (e) => [e.proposalType, e.groupContextExtensions]), Mo = L([R, V], (e) => [e.proposalType, e.proposalData]), No = (e) => {
+})), Co = L(V, (e) => e.kemOutput), wo = M(H, (e) => ({ kemOutput: e })), To = L(U(Li), (e) => e.extensions), Eo = M(W(Ri), (e) => ({ extensions: e })), Do = R([uo, po], (e) => [e.proposalType, e.add]), Oo = R([uo, ho], (e) => [e.proposalType, e.update]), ko = R([uo, _o], (e) => [e.proposalType, e.remove]), Ao = R([uo, yo], (e) => [e.proposalType, e.psk]), jo = R([uo, xo], (e) => [e.proposalType, e.reinit]), Mo = R([uo, Co], (e) => [e.proposalType, e.externalInit]), No = R([uo, To], (e) => [e.proposalType, e.groupContextExtensions]), Po = R([z, V], (e) => [e.proposalType, e.proposalData]), Fo = (e) => {
 	switch (e.proposalType) {
-		case "add": return To(e);
-		case "update": return Eo(e);
-		case "remove": return Do(e);
-		case "psk": return Oo(e);
-		case "reinit": return ko(e);
-		case "external_init": return Ao(e);
-		case "group_context_extensions": return jo(e);
-		default: return Mo(e);
+		case "add": return Do(e);
+		case "update": return Oo(e);
+		case "remove": return ko(e);
+		case "psk": return Ao(e);
+		case "reinit": return jo(e);
+		case "external_init": return Mo(e);
+		case "group_context_extensions": return No(e);
+		default: return Po(e);
 	}
-}, Po = j(fo, (e) => ({
+}, Io = M(mo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Fo = j(mo, (e) => ({
+})), Lo = M(go, (e) => ({
 	proposalType: "update",
 	update: e
-})), Io = j(go, (e) => ({
+})), Ro = M(vo, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Lo = j(vo, (e) => ({
+})), zo = M(bo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Ro = j(bo, (e) => ({
+})), Bo = M(So, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), zo = j(So, (e) => ({
+})), Vo = M(wo, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Bo = j(wo, (e) => ({
+})), Ho = M(Eo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Vo(e) {
-	return j(H, (t) => ({
+function Uo(e) {
+	return M(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Ho = ei(P(lo, (e) => {
+var Wo = ti(F(fo, (e) => {
 	switch (e) {
-		case "add": return Po;
-		case "update": return Fo;
-		case "remove": return Io;
-		case "psk": return Lo;
-		case "reinit": return Ro;
-		case "external_init": return zo;
-		case "group_context_extensions": return Bo;
+		case "add": return Io;
+		case "update": return Lo;
+		case "remove": return Ro;
+		case "psk": return zo;
+		case "reinit": return Bo;
+		case "external_init": return Vo;
+		case "group_context_extensions": return Ho;
 	}
-}), P(z, (e) => Vo(e))), Uo = {
+}), F(li, (e) => Uo(e))), Go = {
 	proposal: 1,
 	reference: 2
-}, Wo = I(oi, (e) => Uo[e]), Go = N(si, Ci(Uo)), Ko = L([Wo, No], (e) => [e.proposalOrRefType, e.proposal]), qo = L([Wo, V], (e) => [e.proposalOrRefType, e.reference]), Jo = (e) => {
+}, Ko = L(si, (e) => Go[e]), qo = P(ci, Ti(Go)), Jo = R([Ko, Fo], (e) => [e.proposalOrRefType, e.proposal]), Yo = R([Ko, V], (e) => [e.proposalOrRefType, e.reference]), Xo = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Ko(e);
-		case "reference": return qo(e);
+		case "proposal": return Jo(e);
+		case "reference": return Yo(e);
 	}
-}, Yo = P(Go, (e) => {
+}, Zo = F(qo, (e) => {
 	switch (e) {
-		case "proposal": return j(Ho, (t) => ({
+		case "proposal": return M(Wo, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return j(H, (t) => ({
+		case "reference": return M(H, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Xo(e, t, n, r, i) {
-	return i.seal(e, r, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function Qo(e, t, n, r, i) {
+	return i.seal(e, r, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function Zo(e, t, n, r, i, a) {
-	return a.open(e, r, i, F(ii([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function $o(e, t, n, r, i, a) {
+	return a.open(e, r, i, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var Qo = L([
-	Gi,
-	Oi,
+var es = R([
+	qi,
+	Ai,
 	V,
-	li,
+	di,
 	V,
 	V,
-	U(Fi)
+	U(Li)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4533,14 +4572,14 @@ var Qo = L([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), $o = M([
-	Ki,
-	ki,
+]), ts = N([
+	Ji,
+	ji,
 	H,
-	ui,
+	fi,
 	H,
 	H,
-	W(Ii)
+	W(Ri)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4550,18 +4589,18 @@ var Qo = L([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function es(e, t, n, r) {
+async function ns(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return K(await n.extract(t, i), "epoch", F(Qo)(e), n.size, n);
+	return K(await n.extract(t, i), "epoch", I(es)(e), n.size, n);
 }
-async function ts(e, t, n, r) {
-	return K(await r.extract(t, n), "joiner", F(Qo)(e), r.size, r);
+async function rs(e, t, n, r) {
+	return K(await r.extract(t, n), "joiner", I(es)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var ns = {
+var is = {
 	leaf: 1,
 	parent: 2
-}, rs = I(oi, (e) => ns[e]), is = N(si, Ci(ns)), as = L([
+}, as = L(si, (e) => is[e]), os = P(ci, Ti(is)), ss = R([
 	V,
 	V,
 	U(B)
@@ -4569,10 +4608,10 @@ var ns = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), os = M([
+]), cs = N([
 	H,
 	H,
-	W(ci)
+	W(ui)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4585,123 +4624,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function ss(e) {
+function ls(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function cs(e) {
+function us(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function ls(e) {
+function ds(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function us(e) {
+function fs(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function ds(e) {
+function ps(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function fs(e) {
-	return J((1 << ss(e)) - 1);
-}
-function ps(e) {
-	return fs(ds(e));
-}
 function ms(e) {
-	let t = cs(e);
+	return J((1 << ls(e)) - 1);
+}
+function hs(e) {
+	return ms(ps(e));
+}
+function gs(e) {
+	let t = us(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function hs(e) {
-	let t = cs(e);
+function _s(e) {
+	let t = us(e);
 	if (t === 0) throw new A("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function gs(e, t) {
-	if (e === ps(t)) throw new A("root node has no parent");
-	let n = cs(e), r = e >> n + 1 & 1;
+function vs(e, t) {
+	if (e === hs(t)) throw new A("root node has no parent");
+	let n = us(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function _s(e, t) {
-	let n = gs(e, t);
-	return e < n ? hs(n) : ms(n);
+function ys(e, t) {
+	let n = vs(e, t);
+	return e < n ? _s(n) : gs(n);
 }
-function vs(e, t) {
-	let n = ps(t);
+function bs(e, t) {
+	let n = hs(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = gs(e, t), r.push(e);
+	for (; e !== n;) e = vs(e, t), r.push(e);
 	return r;
 }
-function ys(e, t) {
-	if (e === ps(t)) return [];
-	let n = vs(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => _s(e, t));
+function xs(e, t) {
+	if (e === hs(t)) return [];
+	let n = bs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => ys(e, t));
 }
-function bs(e, t, n) {
-	return vs(e, Z(n)).includes(t);
+function Ss(e, t, n) {
+	return bs(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var xs = (e) => {
+var Cs = (e) => {
 	switch (e.nodeType) {
-		case "parent": return L([rs, as], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return L([rs, Da], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return R([as, ss], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return R([as, ka], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Ss = P(is, (e) => {
+}, ws = F(os, (e) => {
 	switch (e) {
-		case "parent": return j(os, (t) => ({
+		case "parent": return M(cs, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return j(Oa, (t) => ({
+		case "leaf": return M(Aa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Cs(e) {
+function Ts(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function ws(e) {
+function Es(e) {
 	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = Ts(e.length), n = e.slice();
+	let t = Ds(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ts(e) {
+function Ds(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Es(e) {
+function Os(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Ds = I(U(xi(xs)), Es), Os = j(W(Si(Ss)), ws);
-function ks(e) {
-	let t = e.findIndex((e, t) => e === void 0 && ls(J(t)));
+var ks = L(U(Ci(Cs)), Os), As = M(W(wi(ws)), Es);
+function js(e) {
+	let t = e.findIndex((e, t) => e === void 0 && ds(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function As(e) {
-	let t = ks(e);
+function Ms(e) {
+	let t = js(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function js(e, t) {
+function Ns(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -4713,10 +4752,10 @@ function js(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Ms(e, t) {
-	let n = ks(e);
-	if (n === void 0) return js(e, t);
-	let r = us(n), i = vs(n, Z(e.length)), a = e.slice();
+function Ps(e, t) {
+	let n = js(e);
+	if (n === void 0) return Ns(e, t);
+	let r = fs(n), i = bs(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4735,53 +4774,53 @@ function Ms(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Ns(e, t, n) {
-	let r = X(n), i = vs(r, Z(e.length)), a = e.slice();
+function Fs(e, t, n) {
+	let r = X(n), i = bs(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Ps(e, t) {
-	let n = X(t), r = vs(n, Z(e.length)), i = e.slice();
-	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Fs(i);
-}
-function Fs(e) {
-	return ws(Es(e));
-}
 function Is(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (ls(t)) return [];
-		let n = ms(t), r = hs(t), i = Is(e, n), a = Is(e, r);
-		return [...i, ...a];
-	}
-	return ls(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	let n = X(t), r = bs(n, Z(e.length)), i = e.slice();
+	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
+	return i[n] = void 0, Ls(i);
 }
-function Ls(e, t) {
-	let n = X(e), r = us(J(t.length)), i = ys(n, r);
-	return vs(n, r).filter((e, n) => Is(t, i[n]).length !== 0);
+function Ls(e) {
+	return Es(Os(e));
 }
 function Rs(e, t) {
-	let n = X(e), r = Z(t.length), i = ys(n, r);
-	return vs(n, r).reduce((e, n, r) => {
-		let a = Is(t, i[r]);
+	let n = e[t];
+	if (n === void 0) {
+		if (ds(t)) return [];
+		let n = gs(t), r = _s(t), i = Rs(e, n), a = Rs(e, r);
+		return [...i, ...a];
+	}
+	return ds(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+}
+function zs(e, t) {
+	let n = X(e), r = fs(J(t.length)), i = xs(n, r);
+	return bs(n, r).filter((e, n) => Rs(t, i[n]).length !== 0);
+}
+function Bs(e, t) {
+	let n = X(e), r = Z(t.length), i = xs(n, r);
+	return bs(n, r).reduce((e, n, r) => {
+		let a = Rs(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function zs(e, t) {
+function Vs(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		ls(e) && r(us(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		ds(e) && r(fs(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4789,12 +4828,12 @@ function zs(e, t) {
 			}
 		});
 	}
-	return Fs(n);
+	return Ls(n);
 }
-function Bs(e, t, n) {
-	let r = ps(Z(e.length)), i = X(t);
+function Hs(e, t, n) {
+	let r = hs(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = gs(i, Z(e.length));
+		i = vs(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new A("Expected parent node");
@@ -4803,40 +4842,40 @@ function Bs(e, t, n) {
 		}
 	}
 }
-function Vs(e, t) {
-	return Bs(e, us(t), (e, t) => e)?.[0] ?? ps(Z(e.length));
+function Us(e, t) {
+	return Hs(e, fs(t), (e, t) => e)?.[0] ?? hs(Z(e.length));
 }
-function Hs(e, t) {
+function Ws(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (ls(J(n)) && e !== void 0) {
+		if (ds(J(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return G(F(Da)(e.leaf), F(Da)(t));
+			return G(I(ka)(e.leaf), I(ka)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : us(J(n));
+	return n === -1 ? void 0 : fs(J(n));
 }
-function Us(e, t) {
+function Gs(e, t) {
 	let n = e[X(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Ws = L([
-	rs,
+var Ks = R([
+	as,
 	B,
-	xi(Da)
+	Ci(ka)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Gs = M([ci, Si(Oa)], (e, t) => ({
+]), qs = N([ui, wi(Aa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Ks = L([
-	rs,
-	xi(as),
+})), Js = R([
+	as,
+	Ci(ss),
 	V,
 	V
 ], (e) => [
@@ -4844,8 +4883,8 @@ var Ws = L([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), qs = M([
-	Si(os),
+]), Ys = N([
+	wi(cs),
 	H,
 	H
 ], (e, t, n) => ({
@@ -4854,22 +4893,22 @@ var Ws = L([
 	leftHash: t,
 	rightHash: n
 }));
-P(is, (e) => {
+F(os, (e) => {
 	switch (e) {
-		case "leaf": return Gs;
-		case "parent": return qs;
+		case "leaf": return qs;
+		case "parent": return Ys;
 	}
 });
-async function Js(e, t) {
-	return Ys(e, fs(e.length), t);
+async function Xs(e, t) {
+	return Zs(e, ms(e.length), t);
 }
-async function Ys(e, t, n) {
-	if (ls(t)) {
+async function Zs(e, t, n) {
+	if (ds(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		let i = F(Ws)({
+		let i = I(Ks)({
 			nodeType: "leaf",
-			leafIndex: us(t),
+			leafIndex: fs(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
@@ -4877,17 +4916,17 @@ async function Ys(e, t, n) {
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Ys(e, ms(t), n), a = await Ys(e, hs(t), n), o = {
+		let i = await Zs(e, gs(t), n), a = await Zs(e, _s(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(F(Ks)(o));
+		return await n.digest(I(Js)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Xs = L([
+var Qs = R([
 	V,
 	V,
 	V
@@ -4896,25 +4935,25 @@ var Xs = L([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function Zs(e, t) {
+function $s(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function Qs(e, t) {
+async function ec(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || Zs(n, await $s(e, t));
+	return n.length === 0 || $s(n, await tc(e, t));
 }
-function $s(e, t) {
+function tc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!ls(a) || r === void 0) return n;
-		let o = { ...await n }, s = ps(Z(e.length));
+		if (!ds(a) || r === void 0) return n;
+		let o = { ...await n }, s = hs(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await tc(e, a, t);
+			let [r, i] = await rc(e, a, t);
 			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = ec(n);
+			let s = nc(n);
 			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -4927,41 +4966,41 @@ function $s(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function ec(e) {
+function nc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function tc(e, t, n) {
-	let r = ps(Z(e.length));
+async function rc(e, t, n) {
+	let r = hs(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Vs(e, t), a = e[i];
+	let i = Us(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? hs(i) : ms(i);
+	let o = t < i ? _s(i) : gs(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Ys(zs(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await Zs(Vs(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(F(Xs)(c)), i];
+	return [await n.digest(I(Qs)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var nc = L([V, V], (e) => [e.kemOutput, e.ciphertext]), rc = M([H, H], (e, t) => ({
+var ic = R([V, V], (e) => [e.kemOutput, e.ciphertext]), ac = N([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), ic = L([V, U(nc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), ac = M([H, W(rc)], (e, t) => ({
+})), oc = R([V, U(ic)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), sc = N([H, W(ac)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), oc = L([Da, U(ic)], (e) => [e.leafNode, e.nodes]), sc = M([Aa, W(ac)], (e, t) => ({
+})), cc = R([ka, U(oc)], (e) => [e.leafNode, e.nodes]), lc = N([Ma, W(sc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function cc(e, t, n, r, i, a = []) {
+async function uc(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Rs(t, e), d = e.slice();
-	fc(d, t);
-	let [f, p] = await dc(u, s, t, d, i, new Set(a)), m = await uc(u, p, i), h = await tc(m, X(t), i.hash), g = await Na({
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Bs(t, e), d = e.slice();
+	mc(d, t);
+	let [f, p] = await pc(u, s, t, d, i, new Set(a)), m = await fc(u, p, i), h = await rc(m, X(t), i.hash), g = await Fa({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -4976,7 +5015,7 @@ async function cc(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Js(m, i.hash), ee = {
+	let _ = await Xs(m, i.hash), ee = {
 		...n,
 		treeHash: _,
 		epoch: n.epoch + 1n
@@ -4985,17 +5024,17 @@ async function cc(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(lc(e, m, ee, i)))
+			nodes: await Promise.all(te.map(dc(e, m, ee, i)))
 		},
 		te,
 		l.privateKey
 	];
 }
-function lc(e, t, n, r) {
+function dc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Cs(t[i.nodeIndex]),
+		hpkePublicKey: Ts(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Xo(await r.hpke.importPublicKey(Cs(e[t])), "UpdatePathNode", F(Qo)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await Qo(await r.hpke.importPublicKey(Ts(e[t])), "UpdatePathNode", I(es)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5003,9 +5042,9 @@ function lc(e, t, n, r) {
 		}))
 	});
 }
-async function uc(e, t, n) {
+async function fc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await tc(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await rc(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -5017,7 +5056,7 @@ async function uc(e, t, n) {
 	}
 	return t;
 }
-async function dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function pc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5038,10 +5077,10 @@ async function dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function fc(e, t) {
-	for (let n of vs(X(t), Z(e.length))) e[n] = void 0;
+function mc(e, t) {
+	for (let n of bs(X(t), Z(e.length))) e[n] = void 0;
 }
-async function pc(e, t, n, r, i = !1) {
+async function hc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
@@ -5053,12 +5092,12 @@ async function pc(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Ls(t, e).reverse();
-	fc(a, t);
+	let o = zs(t, e).reverse();
+	mc(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await tc(a, t, r);
+		let n = await rc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5068,17 +5107,17 @@ async function pc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await tc(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!G((await rc(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function mc(e, t, n) {
-	let r = Rs(n, e);
-	for (let { nodeIndex: n } of r) if (bs(X(t), n, e.length)) return n;
+function gc(e, t, n) {
+	let r = Bs(n, e);
+	for (let { nodeIndex: n } of r) if (Ss(X(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function hc(e, t, n, r) {
-	let i = Rs(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (bs(X(t), a, e.length)) return {
+function _c(e, t, n, r) {
+	let i = Bs(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Ss(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -5086,49 +5125,49 @@ function hc(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var gc = L([U(Jo), xi(oc)], (e) => [e.proposals, e.path]), _c = M([W(Yo), Si(sc)], (e, t) => ({
+var vc = R([U(Xo), Ci(cc)], (e) => [e.proposals, e.path]), yc = N([W(Zo), wi(lc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), vc = {
+})), bc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, yc = I(oi, (e) => vc[e]), bc = N(si, Ci(vc)), xc = {
+}, xc = L(si, (e) => bc[e]), Sc = P(ci, Ti(bc)), Cc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Sc = (e) => I(R, (e) => xc[e])(e), Cc = N(z, Ci(xc)), wc = {
+}, wc = (e) => L(z, (e) => Cc[e])(e), Tc = P(li, Ti(Cc)), Ec = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Tc = I(oi, (e) => wc[e]), Ec = N(si, Ci(wc)), Dc = (e) => {
+}, Dc = L(si, (e) => Ec[e]), Oc = P(ci, Ti(Ec)), kc = (e) => {
 	switch (e.senderType) {
-		case "member": return L([Tc, B], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return L([Tc, B], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return R([Dc, B], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return R([Dc, B], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Tc(e.senderType);
+		case "new_member_commit": return Dc(e.senderType);
 	}
-}, Oc = P(Ec, (e) => {
+}, Ac = F(Oc, (e) => {
 	switch (e) {
-		case "member": return j(ci, (t) => ({
+		case "member": return M(ui, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return j(ci, (t) => ({
+		case "external": return M(ui, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return M(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return M(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function kc(e) {
+function jc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Ac = L([
+var Mc = R([
 	B,
 	B,
 	(e) => [4, (t, n) => {
@@ -5138,50 +5177,50 @@ var Ac = L([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), jc = L([
+]), Nc = R([
 	V,
-	li,
-	yc
+	di,
+	xc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Mc(e, t) {
+function Pc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Nc(e, t, n) {
-	let r = Mc(e, n), i = e.hpke.keyLength;
+async function Fc(e, t, n) {
+	let r = Pc(e, n), i = e.hpke.keyLength;
 	return await K(t, "key", r, i, e.kdf);
 }
-async function Pc(e, t, n) {
-	let r = Mc(e, n), i = e.hpke.nonceLength;
+async function Ic(e, t, n) {
+	let r = Pc(e, n), i = e.hpke.nonceLength;
 	return await K(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Fc = L([yc, V], (e) => [e.contentType, e.applicationData]), Ic = L([yc, No], (e) => [e.contentType, e.proposal]), Lc = L([yc, gc], (e) => [e.contentType, e.commit]), Rc = (e) => {
+var Lc = R([xc, V], (e) => [e.contentType, e.applicationData]), Rc = R([xc, Fo], (e) => [e.contentType, e.proposal]), zc = R([xc, vc], (e) => [e.contentType, e.commit]), Bc = (e) => {
 	switch (e.contentType) {
-		case "application": return Fc(e);
-		case "proposal": return Ic(e);
-		case "commit": return Lc(e);
+		case "application": return Lc(e);
+		case "proposal": return Rc(e);
+		case "commit": return zc(e);
 	}
-}, zc = j(H, (e) => ({
+}, Vc = M(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Bc = j(Ho, (e) => ({
+})), Hc = M(Wo, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Vc = j(_c, (e) => ({
+})), Uc = M(yc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Hc = P(bc, (e) => {
+})), Wc = F(Sc, (e) => {
 	switch (e) {
-		case "application": return zc;
-		case "proposal": return Bc;
-		case "commit": return Vc;
+		case "application": return Vc;
+		case "proposal": return Hc;
+		case "commit": return Uc;
 	}
 });
-function Uc(e, t, n) {
+function Gc(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5190,40 +5229,40 @@ function Uc(e, t, n) {
 		context: n
 	};
 }
-var Wc = L([
+var Kc = R([
 	V,
-	li,
-	Dc,
+	di,
+	kc,
 	V,
-	Rc
+	Bc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Gc = M([
+]), qc = N([
 	H,
-	ui,
-	Oc,
+	fi,
+	Ac,
 	H,
-	Hc
+	Wc
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Kc = L([
-	Gi,
-	Sc,
-	Wc,
+})), Jc = R([
+	qi,
+	wc,
+	Kc,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return Qo(e.context);
+			case "new_member_commit": return es(e.context);
 			case "external":
-			case "new_member_proposal": return ai;
+			case "new_member_proposal": return oi;
 		}
 	}
 ], (e) => [
@@ -5231,42 +5270,42 @@ var Wc = L([
 	e.wireformat,
 	e.content,
 	e
-]), qc = (e) => {
+]), Yc = (e) => {
 	switch (e.contentType) {
-		case "commit": return Jc(e);
+		case "commit": return Xc(e);
 		case "application":
-		case "proposal": return ai;
+		case "proposal": return oi;
 	}
-}, Jc = I(V, (e) => e.confirmationTag), Yc = L([V, qc], (e) => [e.signature, e]), Xc = j(H, (e) => ({
+}, Xc = L(V, (e) => e.confirmationTag), Zc = R([V, Yc], (e) => [e.signature, e]), Qc = M(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function Zc(e) {
+function $c(e) {
 	switch (e) {
-		case "commit": return M([H, Xc], (e, t) => ({
+		case "commit": return N([H, Qc], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return j(H, (t) => ({
+		case "proposal": return M(H, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function Qc(e, t, n, r, i, a) {
-	return Ui(e, "FramedContentTBS", F(Kc)(Uc(n, t, i)), r.signature, a);
+async function el(e, t, n, r, i, a) {
+	return Gi(e, "FramedContentTBS", I(Jc)(Gc(n, t, i)), r.signature, a);
 }
-function $c(e, t, n) {
-	return Hi(e, "FramedContentTBS", F(Kc)(t), n);
+function tl(e, t, n) {
+	return Wi(e, "FramedContentTBS", I(Jc)(t), n);
 }
-function el(e, t, n) {
+function nl(e, t, n) {
 	return n.mac(e, t);
 }
-function tl(e, t, n, r) {
+function rl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function nl(e, t, n, r, i, a, o) {
+async function il(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5280,40 +5319,40 @@ async function nl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await $c(a, s, o);
+	}, c = await tl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var rl = L([
-	Sc,
-	Wc,
-	Yc
+var al = R([
+	wc,
+	Kc,
+	Zc
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-P(Gc, (e) => j(Zc(e.contentType), (t) => ({
+F(qc, (e) => M($c(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var il = L([Kc, Yc], (e) => [e.contentTbs, e.auth]);
-function al(e, t, n) {
-	return n.mac(e, F(il)(t));
+var ol = R([Jc, Zc], (e) => [e.contentTbs, e.auth]);
+function sl(e, t, n) {
+	return n.mac(e, I(ol)(t));
 }
-function ol(e, t, n, r) {
-	return r.verifyMac(e, n, F(il)(t));
+function cl(e, t, n, r) {
+	return r.verifyMac(e, n, I(ol)(t));
 }
-function sl(e, t) {
-	return yi("MLS 1.0 Proposal Reference", F(rl)(e), t);
+function ll(e, t) {
+	return xi("MLS 1.0 Proposal Reference", I(al)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var cl = L([
-	Qo,
-	U(Fi),
+var ul = R([
+	es,
+	U(Li),
 	V,
 	B
 ], (e) => [
@@ -5321,53 +5360,53 @@ var cl = L([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), ll = M([
-	$o,
-	W(Ii),
+]), dl = N([
+	ts,
+	W(Ri),
 	H,
-	ci
+	ui
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), ul = L([cl, V], (e) => [e, e.signature]), dl = M([ll, H], (e, t) => ({
+})), fl = R([ul, V], (e) => [e, e.signature]), pl = N([dl, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-function fl(e) {
+function ml(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Os(t.extensionData, 0);
+		let e = As(t.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function pl(e, t, n) {
-	let r = await Hi(t, "GroupInfoTBS", F(cl)(e), n);
+async function hl(e, t, n) {
+	let r = await Wi(t, "GroupInfoTBS", I(ul)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function ml(e, t, n) {
-	return Ui(t, "GroupInfoTBS", F(cl)(e), e.signature, n);
+function gl(e, t, n) {
+	return Gi(t, "GroupInfoTBS", I(ul)(e), e.signature, n);
 }
-async function hl(e, t, n, r) {
-	let i = await q(await es(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function _l(e, t, n, r) {
+	let i = await q(await ns(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function gl(e, t, n) {
+async function vl(e, t, n) {
 	return q(await n.extract(e, t), "welcome", n);
 }
-async function _l(e, t, n, r, i) {
+async function yl(e, t, n, r, i) {
 	return K(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function vl(e, t, n, r) {
-	let i = await es(n, e, r, t), a = await q(i, "encryption", r);
-	return [await yl(i, r), a];
+async function bl(e, t, n, r) {
+	let i = await ns(n, e, r, t), a = await q(i, "encryption", r);
+	return [await xl(i, r), a];
 }
-async function yl(e, t) {
+async function xl(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -5379,8 +5418,8 @@ async function yl(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function bl(e, t, n, r, i) {
-	let a = await ts(n, e, t, i), o = await gl(a, r, i), [s, c] = await vl(a, r, n, i);
+async function Sl(e, t, n, r, i) {
+	let a = await rs(n, e, t, i), o = await vl(a, r, i), [s, c] = await bl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5389,27 +5428,27 @@ async function bl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var xl = L([
+var Cl = R([
 	V,
 	B,
-	hi(B, V)
+	_i(B, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Sl = M([
+]), wl = N([
 	H,
-	ci,
-	gi(ci, H)
+	ui,
+	vi(ui, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Cl = L([xl, xl], (e) => [e.handshake, e.application]), wl = M([Sl, Sl], (e, t) => ({
+})), Tl = R([Cl, Cl], (e) => [e.handshake, e.application]), El = N([wl, wl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Tl = U(Cl), El = W(wl);
-function Dl(e) {
+})), Dl = U(Tl), Ol = W(El);
+function kl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5418,54 +5457,54 @@ function Dl(e) {
 	}
 	return t;
 }
-function Ol(e, t, n) {
-	let r = Array(ds(e)), i = ps(e);
-	return r[i] = t, Al(r, i, n);
+function Al(e, t, n) {
+	let r = Array(ps(e)), i = hs(e);
+	return r[i] = t, Ml(r, i, n);
 }
-async function kl(e, t, n) {
-	let r = await Ol(e, t, n);
+async function jl(e, t, n) {
+	let r = await Al(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await zl(e, "application", n);
+		let t = await Vl(e, "application", n);
 		return {
-			handshake: await zl(e, "handshake", n),
+			handshake: await Vl(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Al(e, t, n) {
-	if (ls(t)) return e;
-	let r = ms(t), i = hs(t), a = e[t];
+async function Ml(e, t, n) {
+	if (ds(t)) return e;
+	let r = gs(t), i = _s(t), a = e[t];
 	if (a === void 0) throw new A("Bad node index for secret tree");
 	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Al(await Al(e, r, n), i, n);
+	return e[r] = o, e[i] = s, Ml(await Ml(e, r, n), i, n);
 }
-async function jl(e, t, n) {
-	return await Ga(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Nl(e, t, n) {
+	return await qa(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Ml(e, t, n) {
-	return await Ga(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Pl(e, t, n) {
+	return await qa(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Nl(e, t, n, r) {
-	let i = await jl(e, t, r);
+async function Fl(e, t, n, r) {
+	let i = await Nl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Pl(e, t, n, r) {
+async function Il(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new A("Bad node index for secret tree");
-	return Fl(i, t, Rl(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return Ll(i, t, Bl(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Fl(e, t, n, r, i, a, o, s) {
-	let c = await Ga(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Ll(e, t, n, r, i, a, o, s) {
+	let c = await qa(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Il(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Rl(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Il(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Ll(n, r, i, c), f = o === "application" ? {
+async function Rl(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await zl(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5485,21 +5524,21 @@ async function Il(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Ll(e, t, n, r) {
-	let i = await Ml(e, t, r);
+async function zl(e, t, n, r) {
+	let i = await Pl(e, t, r);
 	return {
-		nonce: await Nl(e, t, n, r),
+		nonce: await Fl(e, t, n, r),
 		key: i
 	};
 }
-function Rl(e, t) {
+function Bl(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function zl(e, t, n) {
+async function Vl(e, t, n) {
 	return {
 		secret: await K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
@@ -5507,104 +5546,104 @@ async function zl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Bl = L([
-	Sc,
-	Wc,
+var Hl = R([
+	wc,
+	Kc,
 	V
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Vl(e, t, n) {
-	let [r, i] = Bl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Ul(e, t, n) {
+	let [r, i] = Hl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Hl(e, t, n) {
+function Wl(e, t, n) {
 	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Ul = L([
+var Gl = R([
 	V,
-	xi(V),
-	U(ro)
+	Ci(V),
+	U(ao)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Wl = M([
+]), Kl = N([
 	H,
-	Si(H),
-	W(io)
+	wi(H),
+	W(oo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Gl = L([V, nc], (e) => [e.newMember, e.encryptedGroupSecrets]), Kl = M([H, rc], (e, t) => ({
+})), ql = R([V, ic], (e) => [e.newMember, e.encryptedGroupSecrets]), Jl = N([H, ac], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), ql = L([
-	Oi,
-	U(Gl),
+})), Yl = R([
+	Ai,
+	U(ql),
 	V
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Jl = M([
-	ki,
-	W(Kl),
+]), Xl = N([
+	ji,
+	W(Jl),
 	H
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function Yl(e, t) {
+function Zl(e, t) {
 	return K(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function Xl(e, t) {
+function Ql(e, t) {
 	return K(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function Zl(e, t, n) {
-	let r = await Xl(t, n), i = await Yl(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, F(ul)(e));
-}
-async function Ql(e, t, n, r) {
-	let i = await gl(t, n, r.kdf), a = await Xl(i, r), o = await Yl(i, r);
-	return dl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
-}
-function $l(e, t, n, r) {
-	return Xo(e, "Welcome", t, F(Ul)(n), r);
+async function $l(e, t, n) {
+	let r = await Ql(t, n), i = await Zl(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, I(fl)(e));
 }
 async function eu(e, t, n, r) {
+	let i = await vl(t, n, r.kdf), a = await Ql(i, r), o = await Zl(i, r);
+	return pl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+}
+function tu(e, t, n, r) {
+	return Qo(e, "Welcome", t, I(Gl)(n), r);
+}
+async function nu(e, t, n, r) {
 	let i = n.secrets.find((e) => G(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return Wl(await Zo(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return Kl(await $o(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function tu(e) {
+function ru(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function nu(e, t, n, r) {
-	let i = ps(Z(e.length)), a = (await ru(e, t, n, r))[i];
+async function iu(e, t, n, r) {
+	let i = hs(Z(e.length)), a = (await au(e, t, n, r))[i];
 	if (a === void 0) throw new A("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function ru(e, t, n, r) {
-	let i = ps(Z(e.length)), a = t, o = { [t]: n };
+async function au(e, t, n, r) {
+	let i = hs(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Vs(e, a);
+		let t = Us(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-hi(B, V), gi(ci, H);
-function iu(e, t) {
+_i(B, V), vi(ui, H);
+function ou(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5613,7 +5652,7 @@ function iu(e, t) {
 		}
 	};
 }
-function au(e, t) {
+function su(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5622,7 +5661,7 @@ function au(e, t) {
 		}
 	};
 }
-async function ou(e, t, n) {
+async function cu(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5633,12 +5672,12 @@ async function ou(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var su = L([No, xi(B)], (e) => [e.proposal, e.senderLeafIndex]), cu = M([Ho, Si(ci)], (e, t) => ({
+var lu = R([Fo, Ci(B)], (e) => [e.proposal, e.senderLeafIndex]), uu = N([Wo, wi(ui)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-pi(su), mi(cu);
-function lu(e, t, n, r) {
+hi(lu), gi(uu);
+function du(e, t, n, r) {
 	let i = An(e);
 	return {
 		...t,
@@ -5649,90 +5688,90 @@ function lu(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var uu = { findPsk(e) {} };
-async function du(e, t, n, r) {
+var fu = { findPsk(e) {} };
+async function pu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await oo(o, i, c, a, e.length, n), [...s, i]];
+		return [await co(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function fu(e, t, n) {
+function mu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var pu = M([
-	W(z),
-	W(z),
-	W(Yi)
+var hu = N([
+	W(li),
+	W(li),
+	W(Zi)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), mu = { async validateCredential(e, t) {
+})), gu = { async validateCredential(e, t) {
 	return !0;
-} }, hu = {
+} }, _u = {
 	compareKeyPackages(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, gu = {
+}, vu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, _u = {
+}, yu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, vu = {
+}, bu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function yu(e, t) {
+function xu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var bu = {
-	keyRetentionConfig: gu,
-	lifetimeConfig: _u,
-	keyPackageEqualityConfig: hu,
-	paddingConfig: vu,
-	authService: mu
-}, xu = M([H, ia], (e, t) => ({
+var Su = {
+	keyRetentionConfig: vu,
+	lifetimeConfig: yu,
+	keyPackageEqualityConfig: _u,
+	paddingConfig: bu,
+	authService: gu
+}, Cu = N([H, oa], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-P(j(H, (e) => new TextDecoder().decode(e)), (e) => {
+F(M(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ni({ kind: "active" });
-		case "suspendedPendingReinit": return j(bo, (e) => ({
+		case "active": return ri({ kind: "active" });
+		case "suspendedPendingReinit": return M(So, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ni({ kind: "removedFromGroup" });
-		default: return ri();
+		case "removedFromGroup": return ri({ kind: "removedFromGroup" });
+		default: return ii();
 	}
 });
-var Su = L([
+var wu = R([
 	V,
-	Tl,
-	Ds,
+	Dl,
+	ks,
 	V,
-	Qo
+	es
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Cu = M([
+]), Tu = N([
 	H,
-	El,
-	Os,
+	Ol,
+	As,
 	H,
-	$o
+	ts
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5740,12 +5779,12 @@ var Su = L([
 	senderDataSecret: r,
 	groupContext: i
 }));
-_i(Su), vi(Cu), _i(Su);
-function wu(e) {
+yi(wu), bi(Tu), yi(wu);
+function Eu(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new zn("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new zn("Cannot send messages after being removed from group");
 }
-var Tu = {
+var Du = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5754,59 +5793,59 @@ var Tu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Eu(e) {
+function Ou(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Du(e, t, n, r, i, a) {
+async function ku(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== us(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => zi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(F(ro)(t.proposal.psk.preSharedKeyId), F(ro)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== fs(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Vi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(I(ao)(t.proposal.psk.preSharedKeyId), I(ao)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Eu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Ou(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = pu(s.extensionData, 0);
+		let t = hu(s.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => ku(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => ku(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => ju(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => ju(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Ou(o, i);
+	return await Au(o, i);
 }
-async function Ou(e, t) {
+async function Au(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = xu(e.extensionData, 0);
+		let n = Cu(e.extensionData, 0);
 		if (n === void 0) return new k("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function ku(e, t) {
+function ju(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Au(e, t, n, r, i, a) {
+async function Mu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!ls(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!ds(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = An(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = An(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Pu(l.leaf, t, !1, n, r, a.signature) : await ju(l.leaf, us(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Iu(l.leaf, t, !1, n, r, a.signature) : await Nu(l.leaf, fs(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (ls(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (ds(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = An(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = vs(X(n), Z(e.length));
+				let n = Y(t), r = bs(X(n), Z(e.length));
 				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
@@ -5821,37 +5860,37 @@ async function Au(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await Qs(e, a.hash)) return new Bn("Unable to verify parent hash");
-	if (!G(i, await Js(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await ec(e, a.hash)) return new Bn("Unable to verify parent hash");
+	if (!G(i, await Xs(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function ju(e, t, n, r, i) {
-	if (!await Fa(e, n.groupId, t, i)) return new Bn("Could not verify leaf node signature");
-	let a = await Nu(e, n, r);
+async function Nu(e, t, n, r, i) {
+	if (!await La(e, n.groupId, t, i)) return new Bn("Could not verify leaf node signature");
+	let a = await Fu(e, n, r);
 	if (a !== void 0) return a;
 }
-function Mu(e) {
+function Pu(e) {
 	if (e !== void 0) throw e;
 }
-async function Nu(e, t, n) {
+async function Fu(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = pu(r.extensionData, 0);
+		let t = hu(r.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!ku(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!ju(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!zi(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!Vi(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Pu(e, t, n, r, i, a) {
-	if (!await Ia(e, a)) return new Bn("Could not verify leaf node signature");
+async function Iu(e, t, n, r, i, a) {
+	if (!await Ra(e, a)) return new Bn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Nu(e, t, i);
+	let o = await Fu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Fu(e, t, n) {
+async function Lu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -5859,7 +5898,7 @@ async function Fu(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = An(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== us(J(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== fs(J(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = An(o.parent.hpkePublicKey);
@@ -5867,29 +5906,29 @@ async function Fu(e, t, n) {
 		r.add(e);
 	}
 }
-async function Iu(e, t, n, r, i, a, o) {
+async function Ru(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Fu(n, e.leafNode);
+	let s = await Lu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Pu(e.leafNode, t, r, i, a, o);
+	let c = await Iu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Ha(e, o)) return new Bn("Invalid keypackage signature");
+	if (!await Wa(e, o)) return new Bn("Invalid keypackage signature");
 	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function Lu(e, t, n) {
+function zu(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (Wi[t.version] < Wi[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (Ki[t.version] < Ki[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Ru(e) {
+function Bu(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function zu(e, t) {
+function Vu(e, t) {
 	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function Bu(e, t, n, r, i, a) {
+async function Hu(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -5905,10 +5944,10 @@ async function Bu(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Tu), c = new Uint8Array(a.kdf.size);
+	}, Du), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Mu(Ru(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Ps(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Pu(Bu(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Is(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -5916,8 +5955,8 @@ async function Bu(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await Ku(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: us(As(t))
+				externalInitSecret: await Ju(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: fs(Ms(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -5926,7 +5965,7 @@ async function Bu(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Mu(Lu(o, t, e.groupContext)), {
+			return Pu(zu(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -5939,8 +5978,8 @@ async function Bu(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Mu(await Du(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Eu(s.group_context_extensions), [l, u] = await qu(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Pu(await ku(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Ou(s.group_context_extensions), [l, u] = await Yu(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -5956,14 +5995,14 @@ async function Bu(e, t, n, r, i, a) {
 		};
 	}
 }
-function Vu(e, t) {
+function Uu(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[An(n.pskId)];
 		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Hu(e, t, n, r, i, a, o) {
-	let s = await Vl(await Hl(e.confirmedTranscriptHash, a, o), {
+async function Wu(e, t, n, r, i, a, o) {
+	let s = await Ul(await Wl(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -5975,13 +6014,13 @@ async function Hu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Uu(e, t, n, r, i, a, o, s = bu) {
-	return (await Wu(e, t, n, r, i, a, o, s))[0];
+async function Gu(e, t, n, r, i, a, o, s = Su) {
+	return (await Ku(e, t, n, r, i, a, o, s))[0];
 }
-async function Wu(e, t, n, r, i, a, o, s = bu) {
-	let c = await Ua(t, i.hash), l = await eu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function Ku(e, t, n, r, i, a, o, s = Su) {
+	let c = await Ga(t, i.hash), l = await nu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await du(l.psks, r, i, u), p = await Ql(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await pu(l.psks, r, i, u), p = await eu(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new k("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
@@ -5994,27 +6033,27 @@ async function Wu(e, t, n, r, i, a, o, s = bu) {
 			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Ri(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!Bi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!zi(p.groupContext.extensions, t.leafNode.capabilities)) throw new zn("client does not support every extension in the GroupContext");
-	let h = fl(p) ?? a;
+	if (!Vi(p.groupContext.extensions, t.leafNode.capabilities)) throw new zn("client does not support every extension in the GroupContext");
+	let h = ml(p) ?? a;
 	if (h === void 0) throw new zn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await ml(p, g.leaf.signaturePublicKey, i.signature)) throw new Bn("Could not verify groupInfo signature");
+	if (!await gl(p, g.leaf.signaturePublicKey, i.signature)) throw new Bn("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Mu(await Au(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let _ = Hs(h, t.leafNode);
+	Pu(await Mu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let _ = Ws(h, t.leafNode);
 	if (_ === void 0) throw new O("Could not find own leaf when processing welcome");
 	let ee = {
 		leafIndex: _,
 		privateKeys: { [X(_)]: n.hpkePrivateKey }
-	}, te = mc(h, _, Y(p.signer)), ne = l.pathSecret === void 0 ? ee : iu(await ou(await ru(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await vl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await hl(p, l.joinerSecret, d, i)) throw new Bn("Could not verify confirmation tag");
-	let ae = await kl(Z(h.length), ie, i.kdf);
+	}, te = gc(h, _, Y(p.signer)), ne = l.pathSecret === void 0 ? ee : ou(await cu(await au(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await bl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await _l(p, l.joinerSecret, d, i)) throw new Bn("Could not verify confirmation tag");
+	let ae = await jl(Z(h.length), ie, i.kdf);
 	return Nn(ie), Nn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -6029,7 +6068,7 @@ async function Wu(e, t, n, r, i, a, o, s = bu) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function Gu(e, t, n, r, i, a = bu) {
+async function qu(e, t, n, r, i, a = Su) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6040,13 +6079,13 @@ async function Gu(e, t, n, r, i, a = bu) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Js(o, i.hash),
+		treeHash: await Xs(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Mu(await Ou(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await yl(u, i.kdf), f = await el(d.confirmationKey, c, i.hash), p = await kl(1, await q(u, "encryption", i.kdf), i.kdf);
+	Pu(await Au(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await xl(u, i.kdf), f = await nl(d.confirmationKey, c, i.hash), p = await jl(1, await q(u, "encryption", i.kdf), i.kdf);
 	return Nn(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -6061,50 +6100,50 @@ async function Gu(e, t, n, r, i, a = bu) {
 		clientConfig: a
 	};
 }
-async function Ku(e, t, n) {
+async function Ju(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function qu(e, t, n, r, i, a, o) {
+async function Yu(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Mu(await ju(a.update.leafNode, r, n, i, o)), Mu(await Fu(e, a.update.leafNode, r)), Ns(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Mu(zu(n.remove, e)), Ps(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Mu(await Iu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Ms(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [us(d), s.add.keyPackage]]];
+		return Pu(await Nu(a.update.leafNode, r, n, i, o)), Pu(await Lu(e, a.update.leafNode, r)), Fs(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Pu(Vu(n.remove, e)), Is(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Pu(await Ru(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Ps(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [fs(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function Ju(e, t, n, r) {
-	let i = await sl(t, r);
+async function Xu(e, t, n, r) {
+	let i = await ll(t, r);
 	return {
 		...e,
-		unappliedProposals: lu(i, e.unappliedProposals, n, kc(t.content.sender))
+		unappliedProposals: du(i, e.unappliedProposals, n, jc(t.content.sender))
 	};
 }
-function Yu(e) {
-	let t = fu(e.historicalReceiverData, e.groupContext.epoch, {
+function Zu(e) {
+	let t = mu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? Xu(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? Qu(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function Xu(e, t) {
+function Qu(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Dl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...kl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var Zu = L([
+var $u = R([
 	V,
-	li,
-	yc,
+	di,
+	xc,
 	V,
 	V,
 	V
@@ -6115,10 +6154,10 @@ var Zu = L([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), Qu = M([
+]), ed = N([
 	H,
-	ui,
-	bc,
+	fi,
+	Sc,
 	H,
 	H,
 	H
@@ -6129,10 +6168,10 @@ var Zu = L([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), $u = L([
+})), td = R([
 	V,
-	li,
-	yc,
+	di,
+	xc,
 	V
 ], (e) => [
 	e.groupId,
@@ -6140,39 +6179,39 @@ var Zu = L([
 	e.contentType,
 	e.authenticatedData
 ]);
-function ed(e) {
+function nd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return rd(L([V, Yc], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return rd(L([No, Yc], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return rd(L([gc, Yc], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return ad(R([V, Zc], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return ad(R([Fo, Zc], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return ad(R([vc, Zc], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function td(e) {
-	return F(ed(e));
+function rd(e) {
+	return I(nd(e));
 }
-async function nd(e, t, n, r, i) {
-	let a = await Nc(i, e, r), o = await Pc(i, e, r);
-	return await i.hpke.encryptAead(a, o, F(jc)(n), F(Ac)(t));
+async function id(e, t, n, r, i) {
+	let a = await Fc(i, e, r), o = await Ic(i, e, r);
+	return await i.hpke.encryptAead(a, o, I(Nc)(n), I(Mc)(t));
 }
-function rd(e, t) {
+function ad(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + yu(r, t), (e, t) => {
+		return [r + xu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function id(e, t, n, r, i, a, o, s) {
+async function od(e, t, n, r, i, a, o, s) {
 	if (r[X(Y(a))] === void 0) throw new A("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Pl(r, X(Y(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Il(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, F($u)(m), td(o)(i)), g = await nd(e, {
+	}, h = await s.hpke.encryptAead(f, d, I(td)(m), rd(o)(i)), g = await id(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6195,43 +6234,43 @@ async function id(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var ad = (e) => {
+var sd = (e) => {
 	switch (e.senderType) {
 		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ai;
+		case "new_member_commit": return oi;
 	}
 };
-function od(e) {
+function cd(e) {
 	switch (e) {
-		case "member": return j(H, (t) => ({
+		case "member": return M(H, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ni({ senderType: e });
+		case "new_member_commit": return ri({ senderType: e });
 	}
 }
-var sd = L([
-	Wc,
-	Yc,
-	ad
+var ld = R([
+	Kc,
+	Zc,
+	sd
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), cd = P(Gc, (e) => M([Zc(e.contentType), od(e.sender.senderType)], (t, n) => ({
+]), ud = F(qc, (e) => N([$c(e.contentType), cd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function ld(e, t, n) {
+function dd(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Us(e, Y(n.sender.leafIndex));
+		case "member": return Gs(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = ud(t.extensions, n.sender.senderIndex);
+			let e = fd(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -6245,20 +6284,20 @@ function ld(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function ud(e, t) {
+function fd(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = xu(n.extensionData, 0);
+		let e = Cu(n.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function dd(e, t, n, r) {
+async function pd(e, t, n, r) {
 	if (n.content.contentType === "application") throw new zn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await al(e, {
-			contentTbs: Uc(n.content, "mls_public_message", t),
+		let i = await sl(e, {
+			contentTbs: Gc(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6274,13 +6313,13 @@ async function dd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function fd(e, t, n, r, i, a) {
+async function md(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new zn("Can't make an application message public");
-	if (r.senderType === "member" && !await ol(e, {
-		contentTbs: Uc(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await cl(e, {
+		contentTbs: Gc(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new Bn("Could not verify membership");
-	if (!await Qc(a === void 0 ? ld(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Bn("Signature invalid");
+	if (!await el(a === void 0 ? dd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Bn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6288,12 +6327,12 @@ async function fd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function pd(e, t) {
-	let { state: n, pskIndex: r = Vu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	wu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = md(n, o), f = await Bu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+async function hd(e, t) {
+	let { state: n, pskIndex: r = Uu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Eu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = gd(n, o), f = await Hu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new zn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await cc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await uc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6301,23 +6340,23 @@ async function pd(e, t) {
 	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
 		extensions: te
-	}, re = iu(ee === void 0 ? n.privatePath : au(n.privatePath, await i.hpke.exportPrivateKey(ee)), await ou(tu(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await nu(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await nl(n.groupContext, u, {
+	}, re = ou(ee === void 0 ? n.privatePath : su(n.privatePath, await i.hpke.exportPrivateKey(ee)), await cu(ru(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await iu(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await il(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ce = await Hu(ne, u, se, oe, await Js(h, i.hash), n.confirmationTag, i.hash), le = await bl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await el(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await yd(a, n, c, se, {
+	}, c, n.signaturePrivateKey, i.signature), ce = await Wu(ne, u, se, oe, await Xs(h, i.hash), n.confirmationTag, i.hash), le = await Sl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await nl(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await xd(a, n, c, se, {
 		contentType: se.contentType,
 		signature: oe,
 		confirmationTag: ue
-	}, i), me = await hd(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), me = await _d(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ge, _e] = Yu(n), ve = {
+	}, [ge, _e] = Zu(n), ve = {
 		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await kl(Z(h.length), le.encryptionSecret, i.kdf),
+		secretTree: await jl(Z(h.length), le.encryptionSecret, i.kdf),
 		keySchedule: le.keySchedule,
 		privatePath: re,
 		unappliedProposals: {},
@@ -6338,7 +6377,7 @@ async function pd(e, t) {
 		]
 	};
 }
-function md(e, t) {
+function gd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: jn(e)
@@ -6348,44 +6387,44 @@ function md(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function hd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await Zl(e ? await vd(t, n, r, i, l, a) : await _d(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => gd(i, e, r, c, a, t, u, o, s))) : [];
+async function _d(e, t, n, r, i, a, o, s, c, l) {
+	let u = await $l(e ? await bd(t, n, r, i, l, a) : await yd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => vd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function gd(e, t, n, r, i, a, o, s, c) {
-	let l = mc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await $l(await i.hpke.importPublicKey(a.initKey), o, {
+async function vd(e, t, n, r, i, a, o, s, c) {
+	let l = gc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await tu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Ua(a, i.hash),
+		newMember: await Ga(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function _d(e, t, n, r, i) {
-	return pl({
+async function yd(e, t, n, r, i) {
+	return hl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function vd(e, t, n, r, i, a) {
-	let o = F(Ds)(r);
-	return await _d(e, t, n, [...i, {
+async function bd(e, t, n, r, i, a) {
+	let o = I(ks)(r);
+	return await yd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function yd(e, t, n, r, i, a) {
+async function xd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6395,13 +6434,13 @@ async function yd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await dd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await pd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await id(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await od(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6416,67 +6455,67 @@ async function yd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function bd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = hc(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of xd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Sd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = _c(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of Cd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await Zo(i, "UpdatePathNode", F(Qo)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await $o(i, "UpdatePathNode", I(es)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new A("No overlap between provided private keys and update path");
 }
-function xd(e, t) {
+function Cd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Sd = L([Sc, sd], (e) => [e.wireformat, e.publicMessage]), Cd = L([Sc, ql], (e) => [e.wireformat, e.welcome]), wd = L([Sc, Zu], (e) => [e.wireformat, e.privateMessage]), Td = L([Sc, ul], (e) => [e.wireformat, e.groupInfo]), Ed = L([Sc, za], (e) => [e.wireformat, e.keyPackage]), Dd = (e) => {
+var wd = R([wc, ld], (e) => [e.wireformat, e.publicMessage]), Td = R([wc, Yl], (e) => [e.wireformat, e.welcome]), Ed = R([wc, $u], (e) => [e.wireformat, e.privateMessage]), Dd = R([wc, fl], (e) => [e.wireformat, e.groupInfo]), Od = R([wc, Va], (e) => [e.wireformat, e.keyPackage]), kd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Sd(e);
-		case "mls_welcome": return Cd(e);
-		case "mls_private_message": return wd(e);
-		case "mls_group_info": return Td(e);
-		case "mls_key_package": return Ed(e);
+		case "mls_public_message": return wd(e);
+		case "mls_welcome": return Td(e);
+		case "mls_private_message": return Ed(e);
+		case "mls_group_info": return Dd(e);
+		case "mls_key_package": return Od(e);
 	}
-}, Od = P(Cc, (e) => {
+}, Ad = F(Tc, (e) => {
 	switch (e) {
-		case "mls_public_message": return j(cd, (t) => ({
+		case "mls_public_message": return M(ud, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return j(Jl, (t) => ({
+		case "mls_welcome": return M(Xl, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return j(Qu, (t) => ({
+		case "mls_private_message": return M(ed, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return j(dl, (t) => ({
+		case "mls_group_info": return M(pl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return j(Ba, (t) => ({
+		case "mls_key_package": return M(Ha, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), kd = F(L([Gi, Dd], (e) => [e.version, e])), Ad = M([Ki, Od], (e, t) => ({
+}), jd = I(R([qi, kd], (e) => [e.version, e])), Md = N([Ji, Ad], (e, t) => ({
 	...t,
 	version: e
-})), jd = () => "accept";
+})), Nd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Md(e, t, n, r, i = jd) {
+async function Pd(e, t, n, r, i = Nd) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await fd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await md(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: kc(a.content.sender)
+				senderLeafIndex: jc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6484,16 +6523,16 @@ async function Md(e, t, n, r, i = jd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await Ju(e, a, a.content.proposal, r.hash),
+			newState: await Xu(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Nd(e, a, "mls_public_message", n, i, r);
+	return Fd(e, a, "mls_public_message", n, i, r);
 }
-async function Nd(e, t, n, r, i, a) {
+async function Fd(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Bu(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Hu(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6506,7 +6545,7 @@ async function Nd(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Mu(await ju(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Mu(await Fu(s.tree, t.content.commit.path.leafNode, n));
+		Pu(await Nu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Pu(await Lu(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -6522,14 +6561,14 @@ async function Nd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Pd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [ks(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await Js(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Id(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [js(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await Xs(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Hu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await bl(h, d, m, s.pskSecret, a.kdf);
-	if (!await tl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Bn("Could not verify confirmation tag");
-	let _ = await kl(Z(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	let m = await Wu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Sl(h, d, m, s.pskSecret, a.kdf);
+	if (!await rl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Bn("Could not verify confirmation tag");
+	let _ = await jl(Z(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: ee
-	}, [ne, re] = Yu(e);
+	}, [ne, re] = Zu(e);
 	Nn(d), Nn(g.joinerSecret), Nn(g.encryptionSecret);
 	let ie = [...re, h];
 	return {
@@ -6549,16 +6588,16 @@ async function Nd(e, t, n, r, i, a) {
 		consumed: ie
 	};
 }
-async function Pd(e, t, n, r, i, a, o, s) {
+async function Id(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await pc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Fd(s, i, Y(t.leafIndex), {
+		let s = await hc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Ld(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await Js(s, r.hash),
+			treeHash: await Xs(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6568,9 +6607,9 @@ async function Pd(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Ms(n, e.leafNode), c = us(s), l = await pc(t, c, e, r.hash, !0), [u, d] = await Fd(l, i, c, {
+		let [t, s] = Ps(n, e.leafNode), c = fs(s), l = await hc(t, c, e, r.hash, !0), [u, d] = await Ld(l, i, c, {
 			...a,
-			treeHash: await Js(l, r.hash),
+			treeHash: await Xs(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6580,26 +6619,26 @@ async function Pd(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Fd(e, t, n, r, i, a, o) {
-	let s = await bd(e, t.privatePath, n, r, i, a, o), c = await ru(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = iu(t.privatePath, await ou(c, t.privatePath.leafIndex, o)), u = c[ps(Z(e.length))];
+async function Ld(e, t, n, r, i, a, o) {
+	let s = await Sd(e, t.privatePath, n, r, i, a, o), c = await au(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = ou(t.privatePath, await cu(c, t.privatePath.leafIndex, o)), u = c[hs(Z(e.length))];
 	if (u === void 0) throw new A("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Id = (e) => new Uint8Array(kd(e));
-function Ld(e, t) {
-	let [n, r] = Ad(e, 0) ?? [];
+var Rd = (e) => new Uint8Array(jd(e));
+function zd(e, t) {
+	let [n, r] = Md(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Rd({ credential: e, signaturePublicKey: t }) {
-	if (e.credentialType !== "basic") throw Error("mls: the credential is not basic");
+function Bd({ credential: e, capabilities: t, signaturePublicKey: n }) {
+	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
-		signatureKey: t
+		signatureKey: n
 	};
 }
-var zd = class e {
+var Vd = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6613,11 +6652,14 @@ var zd = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Rd(e.leaf)
-		}] : []), this.authenticator = e.keySchedule.epochAuthenticator.slice();
+			...Bd(e.leaf)
+		}] : []);
+		let n = e.ratchetTree.flatMap((e) => e ? [Ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		if (new Set(n).size < n.length) throw Error("mls: two nodes have one encryption key");
+		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await _l(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await yl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6625,8 +6667,8 @@ var zd = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Ld(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await pd({
+			add: { keyPackage: zd(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await hd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6635,8 +6677,8 @@ var zd = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Id(i),
-			welcome: a ? Id({
+			commit: Rd(i),
+			welcome: a ? Rd({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6645,11 +6687,11 @@ var zd = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = Ld(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = zd(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(r.epoch) !== this.epoch || !Fe(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Md(this.state, n, uu, this.suite);
+		let { newState: i } = await Pd(this.state, n, fu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let a = new e(i, this.suite), { leafIndex: o } = r.sender, [s, c] = [this, a].map((e) => e.leaves.find((e) => e.index === o));
 		if (!s || !c || !Fe(s.credential, c.credential) || !Fe(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
@@ -6659,76 +6701,78 @@ var zd = class e {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function Bd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Ha(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Hd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Wa(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Rd(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Bd(e.leafNode);
 }
-async function Vd() {
+async function Ud(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Ka({
+		credentialType: "basic",
+		identity: await n(t.publicKey)
+	}, {
+		versions: ["mls10"],
+		ciphersuites: [Wn],
+		extensions: [],
+		proposals: [],
+		credentials: ["basic"]
+	}, fa, [], t, e);
+	return {
+		keyPackage: Rd({
+			version: "mls10",
+			wireformat: "mls_key_package",
+			keyPackage: r
+		}),
+		createGroup: async (t) => new Vd(await qu(t, r, i, [], e), e),
+		join: async (t) => new Vd(await Gu(zd(t, "mls_welcome").welcome, r, i, fu, e), e),
+		renew: () => Ud(e, t, n)
+	};
+}
+async function Wd() {
 	let e = await Yn();
 	return {
-		async newApplicant(t) {
-			let n = await e.signature.keygen(), { publicPackage: r, privatePackage: i } = await Wa({
-				credentialType: "basic",
-				identity: await t(n.publicKey)
-			}, {
-				versions: ["mls10"],
-				ciphersuites: [Wn],
-				extensions: [],
-				proposals: [],
-				credentials: ["basic"]
-			}, ua, [], n, e);
-			return {
-				keyPackage: Id({
-					version: "mls10",
-					wireformat: "mls_key_package",
-					keyPackage: r
-				}),
-				createGroup: async (t) => new zd(await Gu(t, r, i, [], e), e),
-				join: async (t) => new zd(await Uu(Ld(t, "mls_welcome").welcome, r, i, uu, e), e)
-			};
-		},
-		inspect: async (t) => Bd(Ld(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Ud(e, await e.signature.keygen(), t),
+		inspect: async (t) => Hd(zd(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Hd;
-function Ud() {
-	return Hd ??= Wd().catch((e) => (v("e2ee unsupported", String(e)), Hd = void 0, null)), Hd;
+var Gd;
+function Kd() {
+	return Gd ??= qd().catch((e) => (v("e2ee unsupported", String(e)), Gd = void 0, null)), Gd;
 }
-async function Wd() {
+async function qd() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Vd();
+		let e = await Wd();
 		return await e.inspect((await e.newApplicant(async () => y("self-test"))).keyPackage), e;
-	})(), Zr()]);
+	})(), Qr()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Xr
+		createFrames: Zr
 	};
 }
 // src/signaling.ts
-var Gd = /* @__PURE__ */ new Map([
+var Jd = /* @__PURE__ */ new Map([
 	[Or.takenOver, "replaced"],
 	[Or.violation, "refused"],
 	[Or.removed, "removed"],
 	[Or.expired, "expired"],
 	[Or.goingAway, "expired"]
-]), Kd = 6e3, qd = 3e3, Jd = 64, Yd = [
+]), Yd = 6e3, Xd = 3e3, Zd = 64, Qd = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Xd = /* @__PURE__ */ new Set([
+], $d = /* @__PURE__ */ new Set([
 	"internal",
 	"rate_limited",
 	"too_many"
 ]);
-function Zd(e, t) {
-	let n = Yd[Math.min(e, Yd.length - 1)] ?? 0;
+function ef(e, t) {
+	let n = Qd[Math.min(e, Qd.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-var Qd = class {
+var tf = class {
 	url;
 	handler;
 	random;
@@ -6781,7 +6825,7 @@ var Qd = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Jd) {
+			if (this.pending.size >= Zd) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6797,7 +6841,7 @@ var Qd = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(qd);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(Xd);
 	}
 	drop() {
 		this.state === "open" && this.dropped(0);
@@ -6827,7 +6871,7 @@ var Qd = class {
 		let n = (t, n) => {
 			v("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		};
-		this.attemptTimer = setTimeout(() => n("timeout", 0), Kd), t.onopen = () => e.opened(t), t.onmessage = (e) => {
+		this.attemptTimer = setTimeout(() => n("timeout", 0), Yd), t.onopen = () => e.opened(t), t.onmessage = (e) => {
 			let t = this.receive(String(e.data));
 			t !== "" && n(t, 0);
 		}, t.onclose = (e) => n("closed", e.code);
@@ -6845,14 +6889,14 @@ var Qd = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = Gd.get(e);
+		let t = Jd.get(e);
 		if (t) return this.end(t);
 		this.state = "resuming", this.droppedAt = Date.now(), this.attempt = 0, this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Zd(this.attempt++, this.random));
+		let n = Math.max(e, ef(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -6869,7 +6913,7 @@ var Qd = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						v("resume refused", e.code), this.detach(1e3), Xd.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						v("resume refused", e.code), this.detach(1e3), $d.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -6881,7 +6925,7 @@ var Qd = class {
 				}));
 			},
 			failed: (e) => {
-				let t = Gd.get(e);
+				let t = Jd.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -6933,7 +6977,7 @@ var Qd = class {
 			this.pending.delete(t), this.socket === n && this.dropped(0);
 		}, e);
 	}
-}, $d = 1e4, ef = 100, tf = class {
+}, nf = 1e4, rf = 100, af = class {
 	url;
 	name;
 	hooks;
@@ -6985,7 +7029,7 @@ var Qd = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, $d);
+		}, nf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -6994,8 +7038,8 @@ var Qd = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= ef) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Zd(this.tries++, Math.random)));
+			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= rf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, ef(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7006,21 +7050,21 @@ var Qd = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, nf = {
+}, of = {
 	width: 1280,
 	height: 720
-}, rf = [
+}, sf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function af(e) {
+function cf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function of(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : nf, o = Math.min(t, rf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function lf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : of, o = Math.min(t, sf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = af(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = cf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7030,7 +7074,7 @@ function of(e, t, n, r = t) {
 	});
 }
 // src/peer.ts
-var sf = class {
+var uf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7046,7 +7090,7 @@ var sf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Yr
+			...t.frames && Xr
 		}), this.pc.oniceconnectionstatechange = () => {
 			v("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => v("connection", this.pc.connectionState);
@@ -7106,7 +7150,7 @@ var sf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = of(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = lf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7123,7 +7167,7 @@ var sf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, cf = 12e3, lf = 5e3, uf = 6, df = class {
+}, df = 12e3, ff = 5e3, pf = 6, mf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7137,7 +7181,7 @@ var sf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(cf);
+				this.wasConnected || this.later(df);
 				break;
 			case "connected":
 			case "completed":
@@ -7161,25 +7205,25 @@ var sf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, v("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(lf);
+			this.asking = !1, this.connected || this.later(ff);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > uf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > pf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, ff = {
+}, hf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, pf = 200, mf = 1e3, hf = 16;
-function gf(e, t) {
+}, gf = 200, _f = 1e3, vf = 16;
+function yf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? ff);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? hf);
 	return n;
 }
-var _f = class {
+var bf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7195,7 +7239,7 @@ var _f = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + pf - performance.now() : pf);
+		this.schedule(n ? this.sentAt + gf - performance.now() : gf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7203,7 +7247,7 @@ var _f = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = vf(t, n), i = this.told.get(t);
+			let r = xf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7224,12 +7268,12 @@ var _f = class {
 	failed(e, t) {
 		if (v("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || mf);
+			this.schedule(t.retryAfterMs || _f);
 		}
 	}
 };
-function vf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / hf) * hf, Dr.viewPixels), a = {
+function xf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / vf) * vf, Dr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7237,7 +7281,7 @@ function vf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var yf = {
+var Sf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7247,7 +7291,7 @@ var yf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, bf = 1, xf = 4e3, Sf = 3e5, Cf = 3, wf = /* @__PURE__ */ new Set([
+}, Cf = 1, wf = 4e3, Tf = 3e5, Ef = 3, Df = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7260,7 +7304,7 @@ var yf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Tf = class {
+]), Of = class {
 	store;
 	publishing;
 	sinks;
@@ -7295,7 +7339,7 @@ var yf = {
 		}
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new tf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new af(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7313,10 +7357,10 @@ var yf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Ud()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Kd()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Qd(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new tf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7328,7 +7372,7 @@ var yf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: bf }
+			...c && { e2ee: Cf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7428,11 +7472,11 @@ var yf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new _f((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new df({
+		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new bf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new mf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Cf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Ef ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7442,7 +7486,7 @@ var yf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new sf(t.iceServers, {
+		let c = new uf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -7470,7 +7514,7 @@ var yf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Ur(t, this.store, n, {
+		return new Wr(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7519,7 +7563,7 @@ var yf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), xf);
+				}), wf);
 				return;
 			}
 			case "moved":
@@ -7575,7 +7619,7 @@ var yf = {
 		}
 	}
 	show() {
-		this.views?.show(gf(this.store.get(), this.sizes));
+		this.views?.show(yf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7636,7 +7680,7 @@ var yf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Sf, o = e;
+		let i = Date.now() + Tf, o = e;
 		for (let e = 0;; e++) {
 			if (await new Promise((e) => setTimeout(e, o)), t !== this.stay) return;
 			try {
@@ -7646,8 +7690,8 @@ var yf = {
 				if (t !== this.stay) return;
 				let r = a(n);
 				if (v("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (wf.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
-				o = Math.max(r.retryAfterMs, Zd(e, Math.random));
+				if (Df.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
+				o = Math.max(r.retryAfterMs, ef(e, Math.random));
 			}
 		}
 	}
@@ -7664,12 +7708,12 @@ var yf = {
 	tearDown() {
 		this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Ef = {
+}, kf = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Df(e, t) {
-	for (let n of (t && Ef[e]) ?? []) {
+async function Af(e, t) {
+	for (let n of (t && kf[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7690,11 +7734,15 @@ async function Df(e, t) {
 	return "";
 }
 // src/store.ts
-function Of(e, t) {
+function jf(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
-			for (let e of [...a]) e(n);
+			for (let e of [...a]) try {
+				e(n);
+			} catch (e) {
+				reportError(e);
+			}
 		}
 	};
 	return {
@@ -7708,7 +7756,7 @@ function Of(e, t) {
 	};
 }
 // src/ui/picture.ts
-var kf = class {
+var Mf = class {
 	video;
 	live;
 	shown = "";
@@ -7717,17 +7765,17 @@ var kf = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Af(this.video, null), !n)) return;
-		Af(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Nf(this.video, null), !n)) return;
+		Nf(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Af(e, t) {
+function Nf(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var jf = class {
+var Pf = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -7805,7 +7853,7 @@ var jf = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Mf(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Ff(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -7818,7 +7866,7 @@ var jf = class {
 		this.changed(e);
 	}
 };
-function Mf({ video: e, width: t, height: n }) {
+function Ff({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -7829,73 +7877,73 @@ function Mf({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var Nf = !1, Pf = null, Ff = !1;
-function If(e) {
-	Nf !== e && (Nf = e, Lf());
+var If = !1, Lf = null, Rf = !1;
+function zf(e) {
+	If !== e && (If = e, Bf());
 }
-async function Lf() {
-	Ff || (Nf ? Pf || document.hidden || !("wakeLock" in navigator) || (Ff = !0, Pf = await navigator.wakeLock.request("screen").catch(() => null), Ff = !1, Pf?.addEventListener("release", () => {
-		Pf = null;
-	}), Nf || await Lf()) : (await Pf?.release().catch(() => void 0), Pf = null));
+async function Bf() {
+	Rf || (If ? Lf || document.hidden || !("wakeLock" in navigator) || (Rf = !0, Lf = await navigator.wakeLock.request("screen").catch(() => null), Rf = !1, Lf?.addEventListener("release", () => {
+		Lf = null;
+	}), If || await Bf()) : (await Lf?.release().catch(() => void 0), Lf = null));
 }
-document.addEventListener("visibilitychange", () => void Lf());
+document.addEventListener("visibilitychange", () => void Bf());
 // node_modules/@noble/hashes/utils.js
-function Rf(e) {
+function Vf(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function zf(e, t = "") {
+function Hf(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Bf(e, t, n = "") {
-	let r = Rf(e), i = e?.length, a = t !== void 0;
+function Uf(e, t, n = "") {
+	let r = Vf(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Vf(e) {
+function Wf(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	zf(e.outputLen), zf(e.blockLen);
+	Hf(e.outputLen), Hf(e.blockLen);
 }
-function Hf(e, t = !0) {
+function Gf(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Uf(e, t) {
-	Bf(e, void 0, "digestInto() output");
+function Kf(e, t) {
+	Uf(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Wf(e) {
+function qf(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Gf(...e) {
+function Jf(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Kf(e) {
+function Yf(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function qf(e, t) {
+function Xf(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Jf = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Yf(e) {
+var Zf = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Qf(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Xf(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Yf(e[t]);
+function $f(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Qf(e[t]);
 	return e;
 }
-var Zf = Jf ? (e) => e : Xf;
-function Qf(e, t = {}) {
+var ep = Zf ? (e) => e : $f;
+function tp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var $f = (e) => ({ oid: Uint8Array.from([
+var np = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -7907,7 +7955,7 @@ var $f = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), ep = class {
+]) }), rp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -7915,20 +7963,20 @@ var $f = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Vf(e), Bf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Wf(e), Uf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Gf(r);
+		this.oHash.update(r), Jf(r);
 	}
 	update(e) {
-		return Hf(this), this.iHash.update(e), this;
+		return Gf(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Hf(this), Bf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Gf(this), Uf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -7945,31 +7993,31 @@ var $f = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, tp = (e, t, n) => new ep(e, t).update(n).digest();
-tp.create = (e, t) => new ep(e, t);
+}, ip = (e, t, n) => new rp(e, t).update(n).digest();
+ip.create = (e, t) => new rp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function np(e, t, n) {
-	return Vf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), tp(e, n, t);
+function ap(e, t, n) {
+	return Wf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ip(e, n, t);
 }
-var rp = /* @__PURE__ */ Uint8Array.of(0), ip = /* @__PURE__ */ Uint8Array.of();
-function ap(e, t, n, r = 32) {
-	Vf(e), zf(r, "length");
+var op = /* @__PURE__ */ Uint8Array.of(0), sp = /* @__PURE__ */ Uint8Array.of();
+function cp(e, t, n, r = 32) {
+	Wf(e), Hf(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = ip : Bf(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = tp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) rp[0] = e + 1, c.update(e === 0 ? ip : l).update(n).update(rp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Gf(l, rp), o.slice(0, r);
+	n === void 0 ? n = sp : Uf(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = ip.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) op[0] = e + 1, c.update(e === 0 ? sp : l).update(n).update(op).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Jf(l, op), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function op(e, t, n) {
+function lp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function sp(e, t, n) {
+function up(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var cp = class {
+var dp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -7981,27 +8029,27 @@ var cp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Kf(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Yf(this.buffer);
 	}
 	update(e) {
-		Hf(this), Bf(e);
+		Gf(this), Uf(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Kf(e);
+				let t = Yf(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Hf(this), Uf(e, this), this.finished = !0;
+		Gf(this), Kf(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Gf(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Jf(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Kf(e), s = this.outputLen;
+		let o = Yf(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8021,7 +8069,7 @@ var cp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, lp = /* @__PURE__ */ Uint32Array.from([
+}, fp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8030,25 +8078,25 @@ var cp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), up = /* @__PURE__ */ BigInt(2 ** 32 - 1), dp = /* @__PURE__ */ BigInt(32);
-function fp(e, t = !1) {
+]), pp = /* @__PURE__ */ BigInt(2 ** 32 - 1), mp = /* @__PURE__ */ BigInt(32);
+function hp(e, t = !1) {
 	return t ? {
-		h: Number(e & up),
-		l: Number(e >> dp & up)
+		h: Number(e & pp),
+		l: Number(e >> mp & pp)
 	} : {
-		h: Number(e >> dp & up) | 0,
-		l: Number(e & up) | 0
+		h: Number(e >> mp & pp) | 0,
+		l: Number(e & pp) | 0
 	};
 }
-function pp(e, t = !1) {
+function gp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = fp(e[a], t);
+		let { h: n, l: o } = hp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var mp = (e, t, n) => e << n | t >>> 32 - n, hp = (e, t, n) => t << n | e >>> 32 - n, gp = (e, t, n) => t << n - 32 | e >>> 64 - n, _p = (e, t, n) => e << n - 32 | t >>> 64 - n, vp = /* @__PURE__ */ Uint32Array.from([
+var _p = (e, t, n) => e << n | t >>> 32 - n, vp = (e, t, n) => t << n | e >>> 32 - n, yp = (e, t, n) => t << n - 32 | e >>> 64 - n, bp = (e, t, n) => e << n - 32 | t >>> 64 - n, xp = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8113,7 +8161,7 @@ var mp = (e, t, n) => e << n | t >>> 32 - n, hp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), yp = /* @__PURE__ */ new Uint32Array(64), bp = class extends cp {
+]), Sp = /* @__PURE__ */ new Uint32Array(64), Cp = class extends dp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8134,37 +8182,37 @@ var mp = (e, t, n) => e << n | t >>> 32 - n, hp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) yp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Sp[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = yp[e - 15], n = yp[e - 2], r = qf(t, 7) ^ qf(t, 18) ^ t >>> 3, i = qf(n, 17) ^ qf(n, 19) ^ n >>> 10;
-			yp[e] = i + yp[e - 7] + r + yp[e - 16] | 0;
+			let t = Sp[e - 15], n = Sp[e - 2], r = Xf(t, 7) ^ Xf(t, 18) ^ t >>> 3, i = Xf(n, 17) ^ Xf(n, 19) ^ n >>> 10;
+			Sp[e] = i + Sp[e - 7] + r + Sp[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = qf(o, 6) ^ qf(o, 11) ^ qf(o, 25), u = l + t + op(o, s, c) + vp[e] + yp[e] | 0, d = (qf(n, 2) ^ qf(n, 13) ^ qf(n, 22)) + sp(n, r, i) | 0;
+			let t = Xf(o, 6) ^ Xf(o, 11) ^ Xf(o, 25), u = l + t + lp(o, s, c) + xp[e] + Sp[e] | 0, d = (Xf(n, 2) ^ Xf(n, 13) ^ Xf(n, 22)) + up(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Gf(yp);
+		Jf(Sp);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Gf(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Jf(this.buffer);
 	}
-}, xp = class extends bp {
-	A = lp[0] | 0;
-	B = lp[1] | 0;
-	C = lp[2] | 0;
-	D = lp[3] | 0;
-	E = lp[4] | 0;
-	F = lp[5] | 0;
-	G = lp[6] | 0;
-	H = lp[7] | 0;
+}, wp = class extends Cp {
+	A = fp[0] | 0;
+	B = fp[1] | 0;
+	C = fp[2] | 0;
+	D = fp[3] | 0;
+	E = fp[4] | 0;
+	F = fp[5] | 0;
+	G = fp[6] | 0;
+	H = fp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Sp = /* @__PURE__ */ Qf(() => new xp(), /* @__PURE__ */ $f(1)), { subtle: Cp } = crypto, Q = {
+}, Tp = /* @__PURE__ */ tp(() => new wp(), /* @__PURE__ */ np(1)), { subtle: Ep } = crypto, Q = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8182,7 +8230,7 @@ var mp = (e, t, n) => e << n | t >>> 32 - n, hp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function wp(e) {
+function Dp(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -8201,43 +8249,43 @@ function wp(e) {
 	return t;
 }
 function $(e, t) {
-	return wp(Tp(e, t));
+	return Dp(Op(e, t));
 }
-function Tp(e, t) {
+function Op(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function Ep(e) {
+function kp(e) {
 	let t = [], n = 0;
-	for (let r of Tp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Op(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Dp = (e) => String.fromCharCode(...e);
-function Op(e) {
-	let t = Dp(Tp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var Ap = (e) => String.fromCharCode(...e);
+function jp(e) {
+	let t = Ap(Op(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-var kp = {
+var Mp = {
 	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
 	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
 	"1.3.101.112": "Ed25519",
 	"1.2.840.113549.1.1.11": "RSA SHA-256"
-}, Ap = {
+}, Np = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384"
 };
-function jp(e) {
-	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Ep(t), i = r === "1.2.840.10045.2.1" ? Ap[Ep(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
+function Pp(e) {
+	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = kp(t), i = r === "1.2.840.10045.2.1" ? Np[kp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
 	if (!e || !i) throw w();
 	return {
 		spki: e.whole,
 		kind: i
 	};
 }
-function Mp(e, t) {
-	return $(e, Q.sequence).flatMap((e) => wp(e.content).flatMap((n) => {
+function Fp(e, t) {
+	return $(e, Q.sequence).flatMap((e) => Dp(e.content).flatMap((n) => {
 		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
 			Q.email,
 			Q.dns,
@@ -8248,16 +8296,16 @@ function Mp(e, t) {
 		return a ? [{
 			permitted: e.tag === Q.permitted,
 			kind: r.tag,
-			base: Dp(r.content).toLowerCase()
+			base: Ap(r.content).toLowerCase()
 		}] : [];
 	}));
 }
-function Np(e, { names: t, others: n }) {
+function Ip(e, { names: t, others: n }) {
 	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
 	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
 }
-function Pp(e) {
-	let t = wp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
+function Lp(e) {
+	let t = Dp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
 	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw w();
 	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
 		names: [],
@@ -8268,26 +8316,26 @@ function Pp(e) {
 		server: !0
 	}, h = u.find((e) => e.tag === Q.extensions);
 	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
-		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = wp(Tp(t[n ? 2 : 1], Q.octets));
-		switch (Ep(t[0])) {
+		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Dp(Op(t[n ? 2 : 1], Q.octets));
+		switch (kp(t[0])) {
 			case "2.5.29.17": {
 				let e = $(r, Q.sequence);
-				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Dp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
+				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Ap(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
 				break;
 			}
 			case "2.5.29.19": {
 				let [e, t] = $(r, Q.sequence);
-				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Tp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
+				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Op(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
 				break;
 			}
 			case "2.5.29.37":
-				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Ep(e)));
+				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(kp(e)));
 				break;
 			case "2.5.29.15":
-				p = !!((Tp(r, Q.bits)[1] ?? 0) & 4);
+				p = !!((Op(r, Q.bits)[1] ?? 0) & 4);
 				break;
 			case "2.5.29.30":
-				m.limits = Mp(r, n);
+				m.limits = Fp(r, n);
 				break;
 			default: if (n) throw w();
 		}
@@ -8297,93 +8345,93 @@ function Pp(e) {
 		der: e,
 		...m,
 		authority: m.authority && p,
-		from: Op(d),
-		until: Op(f),
-		publicKey: jp(l),
+		from: jp(d),
+		until: jp(f),
+		publicKey: Pp(l),
 		issuer: o.whole,
 		subject: c.whole,
 		signed: n.whole,
-		scheme: kp[Ep($(r, Q.sequence)[0])] ?? null,
-		signature: Tp(i, Q.bits).slice(1)
+		scheme: Mp[kp($(r, Q.sequence)[0])] ?? null,
+		signature: Op(i, Q.bits).slice(1)
 	};
 }
-function Fp(e, t) {
+function Rp(e, t) {
 	let n = new Uint8Array(2 * t);
-	return $(wp(e)[0], Q.sequence).forEach((e, r) => {
-		let i = Tp(e, Q.integer), a = i.slice(+(i[0] === 0));
+	return $(Dp(e)[0], Q.sequence).forEach((e, r) => {
+		let i = Op(e, Q.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Ip(e, t, n, r) {
+async function zp(e, t, n, r) {
 	let [i = "", a = ""] = t.split(" ");
 	if (i === "ECDSA") {
 		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
-		let t = await Cp.importKey("spki", e.spki, {
+		let t = await Ep.importKey("spki", e.spki, {
 			name: i,
 			namedCurve: e.kind
 		}, !1, ["verify"]);
-		return Cp.verify({
+		return Ep.verify({
 			name: i,
 			hash: a
-		}, t, Fp(r, e.kind === "P-256" ? 32 : 48), n);
+		}, t, Rp(r, e.kind === "P-256" ? 32 : 48), n);
 	}
-	if (i === "Ed25519") return e.kind === i && Cp.verify(i, await Cp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
+	if (i === "Ed25519") return e.kind === i && Ep.verify(i, await Ep.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
 	if (e.kind !== "RSA") return !1;
-	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Cp.importKey("spki", e.spki, {
+	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Ep.importKey("spki", e.spki, {
 		name: o,
 		hash: a
 	}, !1, ["verify"]);
-	return Cp.verify({
+	return Ep.verify({
 		name: o,
 		saltLength: 32
 	}, s, r, n);
 }
-var Lp = {
+var Bp = {
 	"P-256": "ECDSA SHA-256",
 	"P-384": "ECDSA SHA-384",
 	Ed25519: "Ed25519",
 	RSA: "RSA-PSS SHA-256"
 };
-function Rp(e, t, n) {
-	return Ip(e.publicKey, Lp[e.publicKey.kind], t, n);
+function Vp(e, t, n) {
+	return zp(e.publicKey, Bp[e.publicKey.kind], t, n);
 }
-async function zp(e, t, n) {
-	let [r, ...i] = e.map(Pp), a = t.map(Pp), o = (e) => n >= e.from && n <= e.until;
+async function Hp(e, t, n) {
+	let [r, ...i] = e.map(Lp), a = t.map(Lp), o = (e) => n >= e.from && n <= e.until;
 	if (!r?.server || !o(r)) return null;
 	let s = r;
 	for (let t = 0; t <= e.length; t++) {
 		let e = s;
 		if (a.some((t) => Fe(t.der, e.der))) return r;
 		let n;
-		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Fe(s.subject, e.issuer) || !e.scheme || !Np(s, r) || await Ip(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
+		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Fe(s.subject, e.issuer) || !e.scheme || !Ip(s, r) || await zp(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
 		if (!n) return null;
 		s = n;
 	}
 	return null;
 }
 // src/account/hpke.ts
-var Bp = new Gt(), Vp = new Kt();
-async function Hp(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Gp(e, t, a, i).createSenderContext({
-		recipientPublicKey: Wp,
+var Up = new Gt(), Wp = new Kt();
+async function Gp(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Jp(e, t, a, i).createSenderContext({
+		recipientPublicKey: qp,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Kp(o)
+		context: Yp(o)
 	};
 }
-async function Up(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Gp(e, t, a, r).createRecipientContext({
-		recipientKey: Wp,
+async function Kp(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Jp(e, t, a, r).createRecipientContext({
+		recipientKey: qp,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Kp(o);
+	return a.fill(0), Yp(o);
 }
-var Wp = {};
-function Gp({ id: e }, t, n, r) {
+var qp = {};
+function Jp({ id: e }, t, n, r) {
 	return new xn({
 		kem: {
 			id: e,
@@ -8397,7 +8445,7 @@ function Gp({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function Kp(e) {
+function Yp(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8405,36 +8453,36 @@ function Kp(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var qp = BigInt(0), Jp = BigInt(1), Yp = BigInt(2), Xp = BigInt(7), Zp = BigInt(256), Qp = BigInt(113), $p = [], em = [], tm = [];
-for (let e = 0, t = Jp, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], $p.push(2 * (5 * r + n)), em.push((e + 1) * (e + 2) / 2 % 64);
-	let i = qp;
-	for (let e = 0; e < 7; e++) t = (t << Jp ^ (t >> Xp) * Qp) % Zp, t & Yp && (i ^= Jp << (Jp << BigInt(e)) - Jp);
-	tm.push(i);
+var Xp = BigInt(0), Zp = BigInt(1), Qp = BigInt(2), $p = BigInt(7), em = BigInt(256), tm = BigInt(113), nm = [], rm = [], im = [];
+for (let e = 0, t = Zp, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], nm.push(2 * (5 * r + n)), rm.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Xp;
+	for (let e = 0; e < 7; e++) t = (t << Zp ^ (t >> $p) * tm) % em, t & Qp && (i ^= Zp << (Zp << BigInt(e)) - Zp);
+	im.push(i);
 }
-var nm = pp(tm, !0), rm = nm[0], im = nm[1], am = (e, t, n) => n > 32 ? gp(e, t, n) : mp(e, t, n), om = (e, t, n) => n > 32 ? _p(e, t, n) : hp(e, t, n);
-function sm(e, t = 24) {
+var am = gp(im, !0), om = am[0], sm = am[1], cm = (e, t, n) => n > 32 ? yp(e, t, n) : _p(e, t, n), lm = (e, t, n) => n > 32 ? bp(e, t, n) : vp(e, t, n);
+function um(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = am(a, o, 1) ^ n[r], c = om(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = cm(a, o, 1) ^ n[r], c = lm(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = em[n], a = am(t, i, r), o = om(t, i, r), s = $p[n];
+			let r = rm[n], a = cm(t, i, r), o = lm(t, i, r), s = nm[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= rm[r], e[1] ^= im[r];
+		e[0] ^= om[r], e[1] ^= sm[r];
 	}
-	Gf(n);
+	Jf(n);
 }
-var cm = class e {
+var dm = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8447,17 +8495,17 @@ var cm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, zf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Wf(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Hf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = qf(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Zf(this.state32), sm(this.state32, this.rounds), Zf(this.state32), this.posOut = 0, this.pos = 0;
+		ep(this.state32), um(this.state32, this.rounds), ep(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Hf(this), Bf(e);
+		Gf(this), Uf(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8473,7 +8521,7 @@ var cm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Hf(this, !1), Bf(e), this.finish();
+		Gf(this, !1), Uf(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8487,51 +8535,51 @@ var cm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return zf(e), this.xofInto(new Uint8Array(e));
+		return Hf(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Uf(e, this), this.finished) throw Error("digest() was already called");
+		if (Kf(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Gf(this.state);
+		this.destroyed = !0, Jf(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, lm = /* @__PURE__ */ ((e, t, n, r = {}) => Qf(() => new cm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ $f(8)), { subtle: um } = crypto, dm = um, fm = { name: "ML-KEM-768" }, pm = "raw-public", mm = async (e, t) => new Uint8Array(await um.deriveBits({
+}, fm = /* @__PURE__ */ ((e, t, n, r = {}) => tp(() => new dm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ np(8)), { subtle: pm } = crypto, mm = pm, hm = { name: "ML-KEM-768" }, gm = "raw-public", _m = async (e, t) => new Uint8Array(await pm.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), hm = async (e, t = "raw") => new Uint8Array(await um.exportKey(t, e)), gm = new Sn(), _m = {
-	id: gm.id,
+}, e, 256)), vm = async (e, t = "raw") => new Uint8Array(await pm.exportKey(t, e)), ym = new Sn(), bm = {
+	id: ym.id,
 	async generate() {
-		let e = await um.generateKey({
+		let e = await pm.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return vm(e.privateKey, await hm(e.publicKey));
+		return xm(e.privateKey, await vm(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await gm.encap({ recipientPublicKey: await ym(e) });
+		let { enc: t, sharedSecret: n } = await ym.encap({ recipientPublicKey: await Sm(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function vm(e, t) {
+function xm(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await ym(t)
+				publicKey: await Sm(t)
 			};
-			return new Uint8Array(await gm.decap({
+			return new Uint8Array(await ym.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -8540,41 +8588,41 @@ function vm(e, t) {
 		}
 	};
 }
-var ym = (e) => gm.deserializePublicKey(e).catch(() => {
+var Sm = (e) => ym.deserializePublicKey(e).catch(() => {
 	throw w();
-}), bm = 1184, xm = 1088, Sm = {
+}), Cm = 1184, wm = 1088, Tm = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([um.generateKey(fm, !1, ["encapsulateBits", "decapsulateBits"]), um.generateKey("X25519", !1, ["deriveBits"])]);
-		return Cm(async (t) => new Uint8Array(await dm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await hm(e.publicKey, pm), await hm(t.publicKey)));
+		let [e, t] = await Promise.all([pm.generateKey(hm, !1, ["encapsulateBits", "decapsulateBits"]), pm.generateKey("X25519", !1, ["deriveBits"])]);
+		return Em(async (t) => new Uint8Array(await mm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await vm(e.publicKey, gm), await vm(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(bm), [n, r, i] = await Promise.all([
-			um.importKey(pm, e.slice(0, bm), fm, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(Cm), [n, r, i] = await Promise.all([
+			pm.importKey(gm, e.slice(0, Cm), hm, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			um.importKey("raw", t, "X25519", !0, []),
-			um.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await dm.encapsulateBits("ML-KEM-768", n), s = await hm(i.publicKey), c = wm(new Uint8Array(a), await mm(i.privateKey, r), s, t);
+			pm.importKey("raw", t, "X25519", !0, []),
+			pm.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await mm.encapsulateBits("ML-KEM-768", n), s = await vm(i.publicKey), c = Dm(new Uint8Array(a), await _m(i.privateKey, r), s, t);
 		return {
 			enc: b(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Cm(e, t, n) {
+function Em(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(xm), a = await um.importKey("raw", i, "X25519", !0, []);
-			return wm(await e(r.slice(0, xm)), await mm(t, a), i, n.slice(bm));
+			let i = r.slice(wm), a = await pm.importKey("raw", i, "X25519", !0, []);
+			return Dm(await e(r.slice(0, wm)), await _m(t, a), i, n.slice(Cm));
 		}
 	};
 }
-function wm(e, t, n, r) {
-	let i = b(e, t, n, r, y("\\.//^\\")), a = lm(i);
+function Dm(e, t, n, r) {
+	let i = b(e, t, n, r, y("\\.//^\\")), a = fm(i);
 	for (let n of [
 		e,
 		t,
@@ -8582,38 +8630,38 @@ function wm(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Tm;
-function Em() {
-	return Tm ??= Sm.generate().then(() => !0, () => !1), Tm;
+var Om;
+function km() {
+	return Om ??= Tm.generate().then(() => !0, () => !1), Om;
 }
 // src/account/channel.ts
-var { subtle: Dm } = crypto, Om = {
+var { subtle: Am } = crypto, jm = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, km = {
+}, Mm = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Am = 1, jm = 204800, Mm = 7948800, Nm = 16, Pm = 25, Fm = 16, Im = (e, t) => y(`sotto ${e} 1 ${t}`), Lm = x(0, 1);
-async function Rm(e, t, n) {
+}, Nm = 1, Pm = 204800, Fm = 7948800, Im = 16, Lm = 25, Rm = 16, zm = (e, t) => y(`sotto ${e} 1 ${t}`), Bm = x(0, 1);
+async function Vm(e, t, n) {
 	let r = new Re(t);
-	if (r.integer(1) !== Om.identity) throw w();
+	if (r.integer(1) !== jm.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await zp(s, e.roots, n);
+	let l = await Hp(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Rp(l, b(Im(e.service, "identity"), Lm, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Vp(l, b(zm(e.service, "identity"), Bm, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new Re(a);
-	if (u.integer(1) !== Am) throw w();
+	if (u.integer(1) !== Nm) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -8621,7 +8669,7 @@ async function Rm(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Mm) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Fm) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -8630,38 +8678,38 @@ async function Rm(e, t, n) {
 		keys: m
 	};
 }
-async function zm(e) {
-	if (e.keys.has(1) && await Em()) return {
+async function Hm(e) {
+	if (e.keys.has(1) && await km()) return {
 		suite: 1,
-		kem: Sm
+		kem: Tm
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: _m
+		kem: bm
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Bm(e, t, n) {
-	let r = await n.generate(), i = b(x(Om.open, 1), x(Am, 1), x(t, 2), e.hash), { enc: a, context: o } = await Hp(n, Bp, e.keys.get(t), b(Im(e.service, "open"), Lm, i)), s = b(i, Pe(a), Pe(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Um(e, t, n) {
+	let r = await n.generate(), i = b(x(jm.open, 1), x(Nm, 1), x(t, 2), e.hash), { enc: a, context: o } = await Gp(n, Up, e.keys.get(t), b(zm(e.service, "open"), Bm, i)), s = b(i, Pe(a), Pe(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Vm(e.service, n, r, c, s, t)
+		finish: (t) => Wm(e.service, n, r, c, s, t)
 	};
 }
-async function Vm(e, t, n, r, a, o) {
+async function Wm(e, t, n, r, a, o) {
 	let s = new Re(o);
-	if (s.integer(1) !== Om.accept) throw w();
-	let c = s.take(Nm), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== jm.accept) throw w();
+	let c = s.take(Im), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Hm(e, r, await (await Up(t, Vp, n, l, b(Im(e, "accept"), Lm, await Le(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Gm(e, r, await (await Kp(t, Wp, n, l, b(zm(e, "accept"), Bm, await Le(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!Fe(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Um(e, c, d.binding, d.toService, d.toClient);
+	return new Km(e, c, d.binding, d.toService, d.toClient);
 }
-async function Hm(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Le(b(Im(e, "transcript"), Lm, ...a)), s = np(Sp, n, t);
+async function Gm(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Le(b(zm(e, "transcript"), Bm, ...a)), s = ap(Tp, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => ap(Sp, s, b(Im(e, t), Lm, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Dm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => cp(Tp, s, b(zm(e, t), Bm, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Am.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -8674,7 +8722,7 @@ async function Hm(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Um = class {
+var Km = class {
 	id;
 	binding;
 	service;
@@ -8686,15 +8734,15 @@ var Um = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = b(x(Om.data, 1), this.id, x(this.sent++, 8));
-		if (t.length + e.length + Fm > jm) throw new i("too_large");
-		return b(t, new Uint8Array(await Dm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = b(x(jm.data, 1), this.id, x(this.sent++, 8));
+		if (t.length + e.length + Rm > Pm) throw new i("too_large");
+		return b(t, new Uint8Array(await Am.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Pm);
-		if (!Fe(t, b(x(Om.data, 1), this.id, x(this.came++, 8)))) throw w();
+		let t = e.slice(0, Lm);
+		if (!Fe(t, b(x(jm.data, 1), this.id, x(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await Dm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Pm)));
+			return new Uint8Array(await Am.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Lm)));
 		} catch {
 			throw w();
 		}
@@ -8706,21 +8754,21 @@ var Um = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: b(Im(this.service, "frame"), Lm, x(e, 1), n)
+			additionalData: b(zm(this.service, "frame"), Bm, x(e, 1), n)
 		};
 	}
 };
-function Wm(e) {
+function qm(e) {
 	let t = y(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
+var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 	reason;
 	constructor(e) {
-		super(e === km.busy ? "busy" : e === km.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Mm.busy ? "busy" : e === Mm.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Ym = class {
+}, Qm = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -8748,7 +8796,7 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Om.reset) throw new Jm(t[t.length - 1] ?? 0);
+		if (t[0] === jm.reset) throw new Zm(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -8759,7 +8807,7 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Xm = class {
+}, $m = class {
 	session;
 	since = Date.now();
 	frames;
@@ -8772,7 +8820,7 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < qm;
+		return !this.over && Date.now() - this.since < Xm;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -8780,7 +8828,7 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Wm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(qm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -8791,14 +8839,14 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Om.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Km));
+				let e = await this.session.open(await this.frames.expect(jm.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Ym));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Zm = class {
+}, eh = class {
 	way;
 	peer = null;
 	line = null;
@@ -8806,11 +8854,11 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Gm;
+		let n = Date.now() + Jm;
 		for (let r = 0;; r++) {
-			let a = await Qm(n, this.open());
+			let a = await th(n, this.open());
 			try {
-				return await Qm(n, a.ask(typeof e == "function" ? await e() : e));
+				return await th(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (!t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -8827,25 +8875,25 @@ var Gm = 2e4, Km = 6e4, qm = 33e5, Jm = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Jm) || t.reason !== km.identity || e > 0) throw t;
+			if (!(t instanceof Zm) || t.reason !== Mm.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Ym(o);
-			await Qm(Date.now() + Gm, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Om.identify])), this.peer = await Rm(n, await e.expect(Om.identity), Date.now()));
-			let { suite: t, kem: a } = await zm(this.peer), s = await Bm(this.peer, t, a);
+			let e = new Qm(o);
+			await th(Date.now() + Jm, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([jm.identify])), this.peer = await Vm(n, await e.expect(jm.identity), Date.now()));
+			let { suite: t, kem: a } = await Hm(this.peer), s = await Um(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Xm(e, await s.finish(await e.expect(Om.accept)), i);
+			let c = new $m(e, await s.finish(await e.expect(jm.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Qm(e, t) {
+async function th(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -8856,12 +8904,12 @@ async function Qm(e, t) {
 	}
 }
 // src/account/identity.ts
-var $m = class {
+var nh = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Zm({
+		this.domain = e.domain, this.asking = new eh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -8879,9 +8927,9 @@ var $m = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw eh(r);
+			throw rh(r);
 		}
-		throw eh({
+		throw rh({
 			status: r,
 			headers: i,
 			body: {
@@ -8921,23 +8969,23 @@ var $m = class {
 		};
 	}
 };
-function eh({ headers: e, body: t }) {
+function rh({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var th = 16, nh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await Le(b(y(e), x(0, 1), t))).subarray(0, th))));
-async function rh(e) {
-	return (await nh(e)).join(".");
+var ih = 16, ah = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await Le(b(y(e), x(0, 1), t))).subarray(0, ih))));
+async function oh(e) {
+	return (await ah(e)).join(".");
 }
-async function ih({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ah(e, n) : e, s = new $m(o, r, i);
+async function sh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ch(e, n) : e, s = new nh(o, r, i);
 	try {
 		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await rh(o),
+				fingerprint: await oh(o),
 				basis: a
 			},
 			keys: n.map(C),
@@ -8947,8 +8995,8 @@ async function ih({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
 		s.close();
 	}
 }
-async function ah(e, t) {
-	let n = await nh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function ch(e, t) {
+	let n = await ah(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -8956,7 +9004,7 @@ async function ah(e, t) {
 	};
 }
 // src/account/trust.ts
-async function oh(e) {
+async function lh(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -8969,9 +9017,9 @@ async function oh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return sh(await t.json().catch(() => null));
+	return uh(await t.json().catch(() => null));
 }
-function sh(e) {
+function uh(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -8980,14 +9028,14 @@ function sh(e) {
 	};
 }
 // sdk/src/identity.ts
-function ch(e, t) {
+function dh(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await oh((e, t) => fetch(n + String(e), t));
+			let e = await lh((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return ih({
+			return sh({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -8997,11 +9045,11 @@ function ch(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function lh(e) {
-	let t = new uh(e);
+async function fh(e) {
+	let t = new ph(e);
 	return await t.join(), t;
 }
-var uh = class {
+var ph = class {
 	store;
 	media;
 	publishing;
@@ -9020,7 +9068,7 @@ var uh = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = Of(ne(n, "en"), re);
+		let { get: c, subscribe: l, dispatch: u } = jf(ne(n, "en"), re);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9032,7 +9080,7 @@ var uh = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Me(this.store, this.media, {
 			codec: a,
-			scalability: Df(a, d?.encodingInfo.bind(d)),
+			scalability: Af(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9041,24 +9089,24 @@ var uh = class {
 		}), this.speakers.hidden = !0, this.sinks = new Se(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Tf(this.store, this.publishing, this.sinks, {
+		})), this.stay = new Of(this.store, this.publishing, this.sinks, {
 			socket: Ce(e),
 			client: "sdk/1",
-			identity: ch(e, s),
+			identity: dh(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, yf), l((e) => {
-			this.draw(e), If(e.screen === "meeting"), this.emit("change", this);
+		}, Sf), l((e) => {
+			this.draw(e), zf(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new jf((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new Pf((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9101,7 +9149,7 @@ var uh = class {
 		return this.store.get().chat;
 	}
 	get connection() {
-		return fh(this.store.get());
+		return hh(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9119,7 +9167,7 @@ var uh = class {
 		ye(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = dh(t, n), i = new kf(e, (t) => {
+		let r = mh(t, n), i = new Mf(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9127,7 +9175,7 @@ var uh = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(me(this.store.get()), dh(e, t))?.track ?? null;
+		return this.find(me(this.store.get()), mh(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9145,7 +9193,7 @@ var uh = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", fh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9176,8 +9224,8 @@ var uh = class {
 			track: r
 		};
 	}
-}, dh = (e, t) => t === "screen" ? `${e}/screen` : e, fh = ({ link: e, media: t }) => ({
+}, mh = (e, t) => t === "screen" ? `${e}/screen` : e, hh = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, uh as Meeting, r as SottoRoom, lh as join };
+export { i as Failure, ph as Meeting, r as SottoRoom, fh as join };

@@ -24,10 +24,13 @@ export function encryptionAnnouncer(to: Announcer): (s: State) => void {
       history.replaceState(null, '', location.pathname + location.search + fragmentOf(now.pin));
     }
     if (!was) return;
-    const joinedWithout = was.mode === 'starting' && now.policy === 'off';
+    const joinedWithout = was.mode === 'starting' && now.policy === 'off' && now.log.length === 0;
     const fellBack = now.mode === 'fallback' && was.mode !== 'fallback' && !joinedWithout;
     if (fellBack || now.alarms.some((alarm) => !was.alarms.includes(alarm))) to.playWarning();
     if (now.mode === 'encrypted' && was.mode === 'fallback') to.notice(t('e2ee.notice.returned'));
-    if (now.log.some((change) => change.kind === 'restarted' && !was.log.includes(change))) to.notice(t('e2ee.notice.restarted'));
+    const changes = now.log.filter((change) => !was.log.includes(change));
+    if (changes.some((change) => change.kind === 'restarted')) to.notice(t('e2ee.notice.restarted'));
+    const unlisted = changes.filter((change) => change.unlisted).map((change) => change.name);
+    if (unlisted.length > 0) to.notice(t('e2ee.notice.unlisted', { name: unlisted.slice(0, 3).join(', ') + (unlisted.length > 3 ? '…' : '') }));
   };
 }

@@ -9,10 +9,10 @@ const windowReports = 10; // about one a second
 const forgedInWindow = 3;
 const replayedInWindow = 10;
 const swappedReports = 3;
-const undecryptableReports = 8;
+const undecryptableReports = 30; // longer than it takes to notice a dead signaling connection
 
 /** What the node says that a slot plays. */
-export interface SlotOwner { readonly participant: string; readonly source: Source }
+export interface SlotOwner { readonly participant: string; readonly source: Source; readonly connected: boolean }
 
 interface Observation { readonly report: SlotReport; readonly owner: SlotOwner }
 
@@ -20,22 +20,19 @@ export class FrameWatch {
   private history: Observation[][] = []; // the newest last
 
   /** Returns the alarms that are due, each with the participant that the node names for the slot. */
-  observe(reports: readonly SlotReport[], ownerOf: (mid: string) => SlotOwner | null): { kind: AlarmKind; participant: string }[] {
-    const now = reports.flatMap((report) => {
-      const owner = ownerOf(report.mid);
-      return owner ? [{ report, owner }] : [];
-    });
-    this.history = [...this.history, now].slice(-windowReports);
+  observe(reports: readonly SlotReport[], ownersOf: (mid: string) => SlotOwner[]): { kind: AlarmKind; participant: string }[] {
+    const now = reports.flatMap((report) => ownersOf(report.mid).map((owner) => ({ report, owner })));
+    this.history = [...this.history, now].slice(-undecryptableReports);
     return now.flatMap((latest) => {
-      const { participant } = latest.owner;
-      const past = this.history.map((slots) => slots.find((o) => o.report.mid === latest.report.mid && o.owner.participant === participant));
-      const total = (count: 'forged' | 'replayed') => past.reduce((sum, o) => sum + (o?.report[count] ?? 0), 0);
+      const { participant, source } = latest.owner;
+      const past = this.history.map((slots) => slots.find((o) => o.report.mid === latest.report.mid && o.owner.participant === participant && o.owner.source === source));
+      const total = (count: 'forged' | 'replayed') => past.slice(-windowReports).reduce((sum, o) => sum + (o?.report[count] ?? 0), 0);
       const lasts = (n: number, holds: (o: Observation) => boolean) => past.length >= n && past.slice(-n).every((o) => o !== undefined && holds(o));
       const due: [AlarmKind, boolean][] = [
         ['tampered', latest.report.forged > 0 && total('forged') >= forgedInWindow],
         ['replayed', latest.report.replayed > 0 && total('replayed') >= replayedInWindow],
         ['swapped', lasts(swappedReports, (o) => isSwapped(o) && o.report.origin?.participant === latest.report.origin?.participant)],
-        ['undecryptable', lasts(undecryptableReports, ({ report }) => report.undecryptable > 0 && report.decrypted + report.plaintext === 0)],
+        ['undecryptable', lasts(undecryptableReports, ({ report, owner }) => owner.connected && report.undecryptable > 0 && report.decrypted + report.plaintext === 0)],
       ];
       return due.filter(([, is]) => is).map(([kind]) => ({ kind, participant }));
     });

@@ -2,21 +2,24 @@
 // Welcomes. Calls must not overlap.
 
 import type { LeafProof } from '../account/attestation';
-import { base64url, fromBase64 } from '../account/bytes';
+import { base64url, equal, fromBase64 } from '../account/bytes';
 import type { E2EEAdd, E2EETaskEvent } from '../wire';
 import { encodeCredential, newGroupId, parseCredential, parseGroupId } from './format';
-import type { Applicant, Mls, MlsEpoch, PendingCommit } from './mls';
+import type { Applicant, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
 import { isWeaker } from './status';
-import type { AlarmKind, GroupMember, Pin } from './status';
+import type { AlarmKind, GroupMember, MembershipChange, Pin } from './status';
 
 const maxLeaves = 1 << 12; // what a KID can name
 
 /** A message that breaks the rules of the group, with the alarm that it calls for. */
 export class Violation extends Error {
   readonly kind: AlarmKind;
+  /** The name of the member concerned, if any. */
+  readonly member: string;
 
-  constructor(kind: AlarmKind, message: string) {
+  constructor(kind: AlarmKind, message: string, member = '') {
     super(message);
+    this.member = member;
     this.kind = kind;
   }
 }
@@ -25,7 +28,6 @@ export class Violation extends Error {
 export interface Epoch {
   /** As signaling counts. */
   readonly number: number;
-  readonly pin: Pin;
   readonly mls: MlsEpoch;
   /** By leaf index. */
   readonly members: ReadonlyMap<number, GroupMember>;
@@ -35,6 +37,8 @@ export interface MembershipHooks {
   pin(): Pin;
   /** Reports whether a participant may be given the keys. */
   mayAdd(member: GroupMember): boolean;
+  /** A KeyPackage names a known participant with another signature key. */
+  refusedImpostor(member: GroupMember): void;
   /** Proves that a new leaf belongs to the user's account; null for a guest. */
   prove(signatureKey: Uint8Array): Promise<LeafProof | null>;
 }
@@ -44,7 +48,9 @@ export class Membership {
   private readonly room: string;
   private readonly self: GroupMember;
   private readonly hooks: MembershipHooks;
-  private applicant: Applicant | null = null;
+  private readonly signatureKeys = new Map<string, Uint8Array>(); // by participant, as first seen
+  private lastApplicant: Applicant | null = null;
+  private applicant: Applicant | null = null; // until it is in a group
   private entered: Epoch | null = null;
   private pending: PendingCommit | null = null;
   private lastEpoch = 0;
@@ -64,7 +70,8 @@ export class Membership {
   /** Leaves the group, if in one, and returns a new KeyPackage. */
   async apply(): Promise<string> {
     this.leave();
-    this.applicant = await this.mls.newApplicant(async (key) => encodeCredential(this.self, await this.hooks.prove(key)));
+    this.applicant = this.lastApplicant = await (this.lastApplicant?.renew()
+      ?? this.mls.newApplicant(async (key) => encodeCredential(this.self, await this.hooks.prove(key))));
     return base64url(this.applicant.keyPackage);
   }
 
@@ -76,7 +83,7 @@ export class Membership {
       : this.entered?.mls;
     if (!base || (!task.create && task.epoch !== this.lastEpoch + 1)) throw new Violation('handshake', 'the task does not fit the group');
     const members = membersOf(base);
-    const removed = [...members].filter(([leaf, m]) => leaf !== base.ownLeaf && task.remove.includes(m.participant)).map(([leaf]) => leaf);
+    const removed = [...members].filter(([leaf, m]) => leaf !== base.ownLeaf && !task.keep.includes(m.participant)).map(([leaf]) => leaf);
     const present = new Set([...members].filter(([leaf]) => !removed.includes(leaf)).map(([, m]) => m.participant));
     const commit = (adds: readonly E2EEAdd[]) => base.commit(removed, adds.map((add) => fromBase64(add.keyPackage)));
 
@@ -128,19 +135,30 @@ export class Membership {
 
   private async isAcceptable({ participant, keyPackage }: E2EEAdd): Promise<boolean> {
     try {
-      const member = parseCredential((await this.mls.inspect(fromBase64(keyPackage))).credential);
-      return member.participant === participant && this.hooks.mayAdd(member);
+      const leaf = await this.mls.inspect(fromBase64(keyPackage));
+      const member = parseCredential(leaf.credential);
+      if (this.isImpostor(leaf)) this.hooks.refusedImpostor(member);
+      return member.participant === participant && !this.isImpostor(leaf) && this.hooks.mayAdd(member);
     } catch {
       return false;
     }
+  }
+
+  // A participant ID belongs to one session, and a session to one signature key.
+  private isImpostor({ credential, signatureKey }: LeafIdentity): boolean {
+    const known = this.signatureKeys.get(parseCredential(credential).participant);
+    return known !== undefined && !equal(known, signatureKey);
   }
 
   private enter(number: number, mls: MlsEpoch): Epoch {
     const { room, pin, epochOffset } = parseGroupId(mls.groupId);
     if (isWeaker(pin, this.hooks.pin())) throw new Violation('downgrade', 'the group is weaker than the meeting requires');
     this.checkOrder(epochOffset + mls.epoch);
-    if (room !== this.room || number !== epochOffset + mls.epoch) throw new Violation('handshake', 'the group is of another room or epoch');
-    const epoch = { number, pin, mls, members: membersOf(mls) };
+    if (room !== this.room || pin !== this.hooks.pin() || number !== epochOffset + mls.epoch) throw new Violation('handshake', 'the group is of another room, policy or epoch');
+    const impostor = mls.leaves.find((leaf) => this.isImpostor(leaf));
+    if (impostor) throw new Violation('impostor', 'a participant has another signature key', parseCredential(impostor.credential).name);
+    const epoch = { number, mls, members: membersOf(mls) };
+    for (const leaf of mls.leaves) this.signatureKeys.set(parseCredential(leaf.credential).participant, leaf.signatureKey);
     this.leave();
     this.entered = epoch;
     this.lastEpoch = number;
@@ -153,4 +171,18 @@ function membersOf({ leaves }: MlsEpoch): Map<number, GroupMember> {
   if (new Set([...members.values()].map((m) => m.participant)).size < members.size) throw new Violation('hidden', 'two leaves name one participant');
   if (leaves.some((leaf) => leaf.index >= maxLeaves)) throw new Violation('handshake', 'the group is too large');
   return members;
+}
+
+/** The entries for the log of membership changes when a client enters an epoch. */
+export function changesBetween(before: Epoch | null, after: Epoch, restarted: boolean, listed: (participant: string) => boolean): MembershipChange[] {
+  const at = Date.now();
+  const onlyIn = (a: Epoch | null, b: Epoch | null) => {
+    const others = new Set([...b?.members.values() ?? []].map((m) => m.participant));
+    return [...a?.members.values() ?? []].filter((m) => !others.has(m.participant));
+  };
+  return [
+    ...(restarted ? [{ at, kind: 'restarted' as const, name: '' }] : []),
+    ...onlyIn(before, after).map(({ name }) => ({ at, kind: 'removed' as const, name })),
+    ...onlyIn(after, before).map(({ name, participant }) => ({ at, kind: 'added' as const, name, ...(!listed(participant) && { unlisted: true }) })),
+  ];
 }

@@ -15,7 +15,8 @@ export interface MessageHooks {
   sendEpoch(): Promise<number | null>;
   /** Resolves when the keys for the messages received so far are there, or will not come. */
   keysSettled(): Promise<void>;
-  plaintextAllowed(): boolean;
+  /** Live plaintext belongs to a fallback; the history may have some of an earlier one. */
+  plaintextAllowed(live: boolean): Promise<boolean>;
   alarm(alarm: Alarm): void;
 }
 
@@ -42,21 +43,21 @@ export class Messages {
   }
 
   /** Resolves to null for a message that must not be shown. */
-  async openChat<T extends ChatLine>(line: T): Promise<T | null> {
-    if (!line.sealed) return this.hooks.plaintextAllowed() ? line : null;
+  async openChat<T extends ChatLine>(line: T, live: boolean): Promise<T | null> {
+    if (!line.sealed) return await this.hooks.plaintextAllowed(live) ? line : null;
     const fields = await this.open('chat', line.sealed, line.id, line.name, { from: line.from, line: line.edited ? line.id : undefined });
     return fields && { ...line, text: fields.text, name: sanitizeName(String(fields['name'] ?? '')) };
   }
 
   async openEdit(edit: ChatEditedEvent, original: ChatLine | undefined): Promise<ChatEditedEvent | null> {
-    if (!edit.sealed) return this.hooks.plaintextAllowed() ? edit : null;
+    if (!edit.sealed) return await this.hooks.plaintextAllowed(true) ? edit : null;
     const expected = original ? { from: original.from, line: edit.id } : { line: edit.id };
     const fields = await this.open('chat', edit.sealed, edit.id, original?.name ?? '', expected);
     return fields && { ...edit, text: fields.text };
   }
 
   async openCaption(caption: CaptionLineEvent): Promise<CaptionLineEvent | null> {
-    if (!caption.sealed) return this.hooks.plaintextAllowed() ? caption : null;
+    if (!caption.sealed) return await this.hooks.plaintextAllowed(true) ? caption : null;
     const { from, speaker, language, passage } = caption;
     const fields = await this.open('caption', caption.sealed, null, '', { from, speaker, language, passage });
     return fields && { ...caption, text: fields.text };

@@ -37,16 +37,20 @@ export interface MlsEpoch {
   erase(): void;
 }
 
+export type CredentialMaker = (signatureKey: Uint8Array) => Promise<Uint8Array>;
+
 /** The private keys of a KeyPackage. They enter one group, by creating it or by a Welcome. */
 export interface Applicant {
   readonly keyPackage: Bytes;
   createGroup(groupId: Uint8Array): Promise<MlsEpoch>;
   join(welcome: Uint8Array): Promise<MlsEpoch>;
+  /** Makes another KeyPackage with the same signature key. */
+  renew(): Promise<Applicant>;
 }
 
 export interface Mls {
   /** Generates keys and a KeyPackage. The credential may depend on the new signature key. */
-  newApplicant(credential: (signatureKey: Uint8Array) => Promise<Uint8Array>): Promise<Applicant>;
+  newApplicant(credential: CredentialMaker): Promise<Applicant>;
   /** Rejects a KeyPackage that is malformed, wrongly signed, or has an unusable key. */
   inspect(keyPackage: Uint8Array): Promise<LeafIdentity>;
 }

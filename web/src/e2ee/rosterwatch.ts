@@ -6,6 +6,7 @@ const removalGraceMs = 15_000;
 export class RosterWatch {
   private present: ReadonlySet<string> = new Set();
   private readonly leftAt = new Map<string, number>();
+  private readonly departedAt = new Map<string, number>(); // from the meeting, not to a breakout room
   private breakoutsOpen = false;
   private breakoutsClosedAt = -Infinity;
 
@@ -19,12 +20,26 @@ export class RosterWatch {
     this.breakoutsOpen = breakoutsOpen;
   }
 
+  /** Call when a participant has left the meeting. Participant IDs are not used again. */
+  noteDeparture(participant: string, now: number): void {
+    if (!this.departedAt.has(participant)) this.departedAt.set(participant, now);
+  }
+
+  /** Reports whether the user sees, or has just seen, a participant in the list. */
+  wasListed(participant: string): boolean {
+    return this.present.has(participant) || this.leftAt.has(participant);
+  }
+
   /**
    * Reports whether a participant is accounted for. While there are breakout rooms the list has
-   * only one of them, so every participant is; the user sees them in the list of key holders.
+   * only one of them, so every participant is that has not left; the user is told of each that gets
+   * the keys.
    */
   knows(participant: string, now: number): boolean {
-    if (this.breakoutsOpen || this.present.has(participant)) return true;
+    if (this.present.has(participant)) return true;
+    const departedAt = this.departedAt.get(participant);
+    if (departedAt !== undefined) return now - departedAt <= removalGraceMs;
+    if (this.breakoutsOpen) return true;
     return now - Math.max(this.breakoutsClosedAt, this.leftAt.get(participant) ?? -Infinity) <= removalGraceMs;
   }
 }

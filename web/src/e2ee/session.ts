@@ -2,26 +2,26 @@
 // node's encryption events strictly in order, passes keys to the frame worker and to chat, and
 // reports the status and every alarm to the store.
 
-import { base64url, equal, utf8 } from '../account/bytes';
+import { base64url, utf8 } from '../account/bytes';
 import { Failure, failureOf } from '../api';
 import type { Signaling } from '../signaling';
 import type { Action, State } from '../state';
 import type { Store } from '../store';
 import { trace } from '../trace';
-import type { E2EETaskEvent, EncryptionState, JoinOK, ServerEvent } from '../wire';
+import type { E2EETaskEvent, EncryptionState, FallbackCause, JoinOK, ServerEvent } from '../wire';
 import { ChatKeys } from './chatkeys';
 import { securityCode } from './format';
 import type { FrameCrypto, FrameHooks, SlotReport } from './frames';
 import { FrameWatch } from './framewatch';
 import { Identities } from './identities';
 import type { IdentityProvider } from './identities';
-import { Membership, Violation } from './membership';
+import { Membership, Violation, changesBetween } from './membership';
 import type { Epoch } from './membership';
 import { Messages } from './messages';
 import type { Mls } from './mls';
 import { RosterWatch } from './rosterwatch';
 import { isWeaker, pinOfPolicy } from './status';
-import type { Alarm, EncryptionUpdate, MembershipChange, Pin } from './status';
+import type { Alarm, EncryptionUpdate, Pin } from './status';
 import { TextChannel } from './textchannel';
 import { Transitions } from './transitions';
 
@@ -29,6 +29,7 @@ const partChars = 60_000; // of a commit in one request, within the 64 KiB of a 
 const keyWaitMs = 15_000;
 const retryRefusedMs = 5000;
 const rosterCheckMs = 1000;
+const causeKinds: readonly FallbackCause['kind'][] = ['policy', 'client', 'whip', 'whep', 'recording'];
 const noContext = new Uint8Array();
 
 /** What a browser needs for end-to-end encryption; see support.ts. */
@@ -81,11 +82,15 @@ export class EncryptionSession {
         if (!known) this.alarm({ kind: 'hidden', name: member.name });
         return known;
       },
+      refusedImpostor: ({ name }) => this.alarm({ kind: 'impostor', name }),
     });
     const messages = new Messages(this.chatKeys, {
       sendEpoch: () => this.chatEpoch(),
       keysSettled: () => this.waitFor(() => this.membership.current !== null),
-      plaintextAllowed: () => this.pin === '',
+      plaintextAllowed: async (live) => {
+        await this.queue;
+        return this.pin === '' && (!live || this.transitions.mode === 'fallback');
+      },
       alarm: (alarm) => this.alarm(alarm),
     });
     this.text = new TextChannel(messages, hooks.request, () => store.get());
@@ -107,7 +112,10 @@ export class EncryptionSession {
   /** Takes every event of the session, after the store has. */
   handle(e: ServerEvent): void {
     switch (e.type) {
-      case 'joined': case 'left': case 'moved': case 'breakouts':
+      case 'left':
+        if (e.reason !== 'moved') this.rosterWatch.noteDeparture(e.participant, performance.now());
+        return this.noteRoster();
+      case 'joined': case 'updated': case 'moved': case 'breakouts':
         return this.noteRoster();
       case 'encryption':
         return this.enqueue(async () => {
@@ -117,9 +125,9 @@ export class EncryptionSession {
       case 'e2eeTask':
         return this.enqueue(() => this.commit(e));
       case 'e2eeCommit':
-        return this.enqueue(() => this.advance(e.epoch, this.membership.applyCommit(e.epoch, e.commit), ''));
+        return this.enqueue(() => this.advance(e.epoch, () => this.membership.applyCommit(e.epoch, e.commit), ''));
       case 'e2eeWelcome':
-        return this.enqueue(() => this.advance(e.epoch, this.membership.applyWelcome(e.epoch, e.welcome), e.chatKeys));
+        return this.enqueue(() => this.advance(e.epoch, () => this.membership.applyWelcome(e.epoch, e.welcome), e.chatKeys));
       case 'e2eeReset':
         if (e.reason !== 'refused') return this.enqueue(() => this.offerKeyPackage());
         this.alarm({ kind: 'refused', name: '' });
@@ -166,7 +174,7 @@ export class EncryptionSession {
   private enqueue(work: () => Promise<void>): void {
     this.queue = this.queue.then(() => (this.closed ? undefined : work())).catch((e: unknown) => {
       trace('e2ee failed', String(e));
-      this.alarm({ kind: e instanceof Violation ? e.kind : 'handshake', name: '' });
+      this.alarm(e instanceof Violation ? { kind: e.kind, name: e.member } : { kind: 'handshake', name: '' });
     }).then(() => this.publish());
   }
 
@@ -181,7 +189,7 @@ export class EncryptionSession {
     if (isWeaker(pinOfPolicy(state), this.pin) || (this.pin !== '' && state.fallback.length > 0)) this.alarm({ kind: 'downgrade', name: '' });
     this.state = this.pin === '' ? state : { ...state, policy: 'required', fallback: [] };
     // The user learns of a fallback before any plaintext is sent.
-    if (this.inFallback) this.update({ set: { mode: 'fallback', causes: state.fallback, policy: state.policy } });
+    if (this.inFallback) this.update({ set: { mode: 'fallback', causes: causesOf(state), policy: state.policy } });
     await this.transitions.follow(this.state);
   }
 
@@ -215,15 +223,15 @@ export class EncryptionSession {
     }
   }
 
-  private async advance(number: number, next: Promise<Epoch>, chatKeys: string): Promise<void> {
-    const epoch = await next.catch((e: unknown) => {
-      // Asking for a new leaf helps against a bad message, not against a node that insists on less.
-      if (!(e instanceof Violation && ['rollback', 'downgrade'].includes(e.kind))) this.send(this.hooks.request('e2ee.reset', { epoch: number }));
+  private async advance(number: number, next: () => Promise<Epoch>, chatKeys: string): Promise<void> {
+    const continues = this.membership.current !== null;
+    const epoch = await next().catch((e: unknown) => {
+      // A message of an earlier epoch leaves the current one usable.
+      if (!(e instanceof Violation && e.kind === 'rollback')) this.send(this.hooks.request('e2ee.reset', { epoch: number }));
       throw e;
     });
     const { mls, members } = epoch;
     this.identities.noteLeaves(mls.leaves);
-    await this.raisePin(epoch.pin);
     this.chatKeys.add(number, await mls.exportSecret('sotto chat 1', noContext, 16));
     if (chatKeys) await this.chatKeys.unwrap(await historyKey(mls), chatKeys, number).catch(() => this.alarm({ kind: 'message', name: '' }));
     await this.frames.addEpoch({
@@ -231,7 +239,10 @@ export class EncryptionSession {
       senders: new Map([...members].map(([leaf, member]) => [leaf, member.participant])),
     });
     trace('e2ee epoch', number);
-    this.update({ log: changesBetween(this.previous, epoch) });
+    // Only a commit proves that the new epoch has the members of the old one. After a Welcome, also
+    // one in a new session, the user must compare the security code again.
+    const restarted = !continues && this.store.get().encryption.log.length > 0;
+    this.update({ log: changesBetween(this.previous, epoch, restarted, (id) => this.rosterWatch.wasListed(id)) });
     this.previous = epoch;
     this.checkRoster();
     await this.transitions.entered(number);
@@ -259,7 +270,7 @@ export class EncryptionSession {
   private noteRoster(): void {
     const { people, breakouts } = this.store.get();
     this.identities.noteRoster(people.map((p) => p.id));
-    this.rosterWatch.update(people.map((p) => p.id), breakouts.rooms.length > 0, performance.now());
+    this.rosterWatch.update(people.filter((p) => !p.broadcast).map((p) => p.id), breakouts.rooms.length > 0, performance.now());
   }
 
   // Under the policy off the node orders no commits, so departed members keep their leaves.
@@ -270,15 +281,17 @@ export class EncryptionSession {
     for (const { name } of hidden) this.alarm({ kind: 'hidden', name });
     this.update({ set: { paused: hidden.length > 0 } });
     void this.transitions.pause(hidden.length > 0);
+    // If a committer is at fault, this makes an honest node order a commit that drops the leaf.
+    if (hidden.length > 0) this.send(this.hooks.request('e2ee.reset', { epoch: this.previous?.number ?? 0 }));
   }
 
   private checkFrames(reports: readonly SlotReport[]): void {
     const { slots, people, link } = this.store.get();
     // Without signaling, the slots and the keys may be out of date.
+    // The owners are found by the track, as the tiles and the audio elements find them.
     const due = this.frameWatch.observe(link === 'open' ? reports : [], (mid) => {
-      const slot = slots.find((s) => s.mid === mid);
-      const source = people.find((p) => p.id === slot?.participant)?.tracks.find((t) => t.id === slot?.track)?.source;
-      return slot && source ? { participant: slot.participant, source } : null;
+      const tracks = slots.filter((slot) => slot.mid === mid).map((slot) => slot.track);
+      return people.flatMap((p) => p.tracks.filter((t) => tracks.includes(t.id)).map(({ source }) => ({ participant: p.id, source, connected: p.connected })));
     });
     for (const { kind, participant } of due) this.alarm({ kind, name: people.find((p) => p.id === participant)?.name ?? '' });
   }
@@ -310,17 +323,9 @@ export class EncryptionSession {
   }
 }
 
-// A restart is recognized by the group ID, so that the node cannot conceal one.
-function changesBetween(before: Epoch | null, after: Epoch): MembershipChange[] {
-  const at = Date.now();
-  const onlyIn = (a: Epoch | null, b: Epoch | null) => {
-    const others = new Set([...b?.members.values() ?? []].map((m) => m.participant));
-    return [...a?.members.values() ?? []].filter((m) => !others.has(m.participant));
-  };
-  const restarted = before !== null && !equal(before.mls.groupId, after.mls.groupId);
-  return [
-    ...(restarted ? [{ at, kind: 'restarted' as const, name: '' }] : []),
-    ...onlyIn(before, after).map(({ name }) => ({ at, kind: 'removed' as const, name })),
-    ...onlyIn(after, before).map(({ name }) => ({ at, kind: 'added' as const, name })),
-  ];
+// The banner must be drawable whatever the node sends.
+function causesOf({ fallback }: EncryptionState): FallbackCause[] {
+  return Array.from(fallback.slice(0, 16), (cause: Partial<FallbackCause> | null) => ({
+    kind: causeKinds.find((kind) => kind === cause?.kind) ?? 'policy', name: typeof cause?.name === 'string' ? cause.name : '',
+  }));
 }

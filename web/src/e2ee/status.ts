@@ -50,6 +50,8 @@ export interface MembershipChange {
   readonly kind: 'added' | 'removed' | 'restarted';
   /** The member's name; empty for a restart. */
   readonly name: string;
+  /** The member was added without being in the participant list, as one in a breakout room is. */
+  readonly unlisted?: boolean;
 }
 
 /** Evidence that the node or a member does not follow the protocol. */
@@ -60,6 +62,7 @@ export type AlarmKind =
   | 'undecryptable' // a participant's media has not been decryptable for some time
   | 'message' // a chat message or caption is forged or altered
   | 'hidden' // the group has, or was to get, a member that is not in the participant list
+  | 'impostor' // a known participant appears with another signature key
   | 'rollback' // the node orders an earlier epoch
   | 'downgrade' // the node offers less protection than the meeting requires
   | 'handshake' // a commit or Welcome is invalid

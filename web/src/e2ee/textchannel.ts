@@ -62,7 +62,7 @@ export class TextChannel {
 
   private async open(e: ServerEvent): Promise<ServerEvent | null> {
     switch (e.type) {
-      case 'chat': return this.messages.openChat(e);
+      case 'chat': return this.messages.openChat(e, true);
       case 'chatEdited': return this.messages.openEdit(e, this.state().chat.find((line) => line.id === e.id));
       case 'caption': return this.messages.openCaption(e);
       default: return e;
@@ -72,7 +72,7 @@ export class TextChannel {
   // A message that was edited or deleted while the history waited for keys is read again.
   private async openHistory(history: HistoryOK, retry = true): Promise<HistoryOK> {
     const { inbox } = this;
-    const lines = await Promise.all(history.lines.map((line) => this.messages.openChat(line)));
+    const lines = await Promise.all(history.lines.map((line) => this.messages.openChat(line, false)));
     if (retry && inbox !== this.inbox) return this.openHistory(await this.send('history', {}), false);
     return { ...history, lines: lines.filter((line) => line !== null) };
   }

@@ -1,6 +1,9 @@
 import type { ClientState, RatchetTree } from 'ts-mls';
 import { deriveSecret } from 'ts-mls/crypto/kdf.js';
 import { initializeEpoch } from 'ts-mls/keySchedule.js';
+import { generateKeyPackage } from 'ts-mls/keyPackage.js';
+import { defaultLifetime } from 'ts-mls/lifetime.js';
+import { encodeMlsMessage } from 'ts-mls/message.js';
 import { getCommitSecret } from 'ts-mls/pathSecrets.js';
 import { toNodeIndex } from 'ts-mls/treemath.js';
 import { expect, test } from 'vitest';
@@ -97,4 +100,20 @@ test('the commit secret follows the last node of the filtered direct path when t
   tree[5] = { nodeType: 'parent', parent: { hpkePublicKey: new Uint8Array(), parentHash: new Uint8Array(), unmergedLeaves: [] } };
   const secret = new Uint8Array(32).fill(7);
   expect(hex(await getCommitSecret(tree, toNodeIndex(5), secret, kdf))).toBe(hex(await deriveSecret(secret, 'path', kdf)));
+});
+
+test('a KeyPackage that would make the tree invalid is refused', async () => {
+  const suite = await loadSuite();
+  const capabilities = { versions: ['mls10' as const], ciphersuites: [suite.name], extensions: [], proposals: [], credentials: [] };
+  const { publicPackage } = await generateKeyPackage({ credentialType: 'basic', identity: utf8('x') }, capabilities, defaultLifetime, [], suite);
+  await expect(mls.inspect(encodeMlsMessage({ version: 'mls10', wireformat: 'mls_key_package', keyPackage: publicPackage }))).rejects.toThrow('basic');
+});
+
+test('a renewed applicant keeps its signature key and can enter after its old leaf is removed', async () => {
+  const [a, b] = await Promise.all([applicant('a'), applicant('b')]);
+  const { next: both } = await (await a.createGroup(utf8('group'))).commit([], [b.keyPackage]);
+  const again = await b.renew();
+  const { next, welcome } = await (await both.commit([1], [])).next.commit([], [again.keyPackage]);
+  expect(hex((await again.join(welcome!)).authenticator)).toBe(hex(next.authenticator));
+  expect(next.leaves[1]!.signatureKey).toEqual(both.leaves[1]!.signatureKey);
 });

@@ -9,9 +9,9 @@ import { defaultLifetime } from 'ts-mls/lifetime.js';
 import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
 import { processPublicMessage } from 'ts-mls/processMessages.js';
 import { emptyPskIndex } from 'ts-mls/pskIndex.js';
-import { equal } from '../account/bytes';
+import { equal, hex } from '../account/bytes';
 import type { Bytes } from '../account/bytes';
-import type { Applicant, Leaf, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
+import type { Applicant, CredentialMaker, Leaf, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
 import { loadSuite, suiteName } from './suite';
 
 const encode = (message: MLSMessage) => new Uint8Array(encodeMlsMessage(message));
@@ -22,8 +22,9 @@ function decode<F extends MLSMessage['wireformat']>(bytes: Uint8Array, format: F
   return message as MLSMessage & { wireformat: F };
 }
 
-function identityOf({ credential, signaturePublicKey }: LeafNode): LeafIdentity {
-  if (credential.credentialType !== 'basic') throw new Error('mls: the credential is not basic');
+// ts-mls adds a leaf that does not support its own credential type, and then refuses the tree.
+function identityOf({ credential, capabilities, signaturePublicKey }: LeafNode): LeafIdentity {
+  if (credential.credentialType !== 'basic' || !capabilities.credentials.includes('basic')) throw new Error('mls: the credential is not basic');
   return { credential: credential.identity, signatureKey: signaturePublicKey };
 }
 
@@ -44,6 +45,9 @@ class Epoch implements MlsEpoch {
     this.epoch = Number(state.groupContext.epoch);
     this.ownLeaf = state.privatePath.leafIndex;
     this.leaves = state.ratchetTree.flatMap((node, i) => (node?.nodeType === 'leaf' ? [{ index: i / 2, ...identityOf(node.leaf) }] : []));
+    // ts-mls compares an added leaf's key with the old tree, but not with those added with it.
+    const keys = state.ratchetTree.flatMap((node) => (node ? [hex((node.nodeType === 'leaf' ? node.leaf : node.parent).hpkePublicKey)] : []));
+    if (new Set(keys).size < keys.length) throw new Error('mls: two nodes have one encryption key');
     this.authenticator = state.keySchedule.epochAuthenticator.slice();
   }
 
@@ -97,23 +101,25 @@ async function inspect(keyPackage: KeyPackage, suite: CiphersuiteImpl): Promise<
   return identityOf(keyPackage.leafNode);
 }
 
+async function newApplicant(suite: CiphersuiteImpl, keys: { signKey: Uint8Array; publicKey: Uint8Array }, credential: CredentialMaker): Promise<Applicant> {
+  const { publicPackage, privatePackage } = await generateKeyPackageWithKey(
+    { credentialType: 'basic', identity: await credential(keys.publicKey) },
+    { versions: ['mls10'], ciphersuites: [suiteName], extensions: [], proposals: [], credentials: ['basic'] },
+    defaultLifetime, [], keys, suite);
+  return {
+    keyPackage: encode({ version: 'mls10', wireformat: 'mls_key_package', keyPackage: publicPackage }),
+    createGroup: async (groupId) => new Epoch(await createGroup(groupId, publicPackage, privatePackage, [], suite), suite),
+    join: async (welcome) => new Epoch(
+      await joinGroup(decode(welcome, 'mls_welcome').welcome, publicPackage, privatePackage, emptyPskIndex, suite), suite),
+    renew: () => newApplicant(suite, keys, credential),
+  };
+}
+
 /** Loads the implementation. Its operations reject if the browser lacks X25519 or Ed25519. */
 export async function loadMls(): Promise<Mls> {
   const suite = await loadSuite();
   return {
-    async newApplicant(credential): Promise<Applicant> {
-      const keys = await suite.signature.keygen();
-      const { publicPackage, privatePackage } = await generateKeyPackageWithKey(
-        { credentialType: 'basic', identity: await credential(keys.publicKey) },
-        { versions: ['mls10'], ciphersuites: [suiteName], extensions: [], proposals: [], credentials: ['basic'] },
-        defaultLifetime, [], keys, suite);
-      return {
-        keyPackage: encode({ version: 'mls10', wireformat: 'mls_key_package', keyPackage: publicPackage }),
-        createGroup: async (groupId) => new Epoch(await createGroup(groupId, publicPackage, privatePackage, [], suite), suite),
-        join: async (welcome) => new Epoch(
-          await joinGroup(decode(welcome, 'mls_welcome').welcome, publicPackage, privatePackage, emptyPskIndex, suite), suite),
-      };
-    },
+    newApplicant: async (credential) => newApplicant(suite, await suite.signature.keygen(), credential),
     inspect: async (keyPackage) => inspect(decode(keyPackage, 'mls_key_package').keyPackage, suite),
   };
 }

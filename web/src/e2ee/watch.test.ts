@@ -11,7 +11,7 @@ const ben = { participant: 'ben', source: 'camera' } as const;
 function alarmsAfter(...reports: Partial<SlotReport>[]): string[] {
   const watch = new FrameWatch();
   const good: SlotReport = { mid: '1', origin: ann, decrypted: 30, plaintext: 0, forged: 0, replayed: 0, undecryptable: 0 };
-  return reports.flatMap((report) => watch.observe([{ ...good, ...report }], () => ann).map((alarm) => alarm.kind));
+  return reports.flatMap((report) => watch.observe([{ ...good, ...report }], () => [{ ...ann, connected: true }]).map((alarm) => alarm.kind));
 }
 
 test('isolated bad frames and a rebound slot raise no alarm', () => {
@@ -24,7 +24,7 @@ test('a pattern raises its alarm', () => {
   expect(alarmsAfter({ replayed: 10 }, {})).toEqual(['replayed']);
   expect(alarmsAfter({ origin: ben }, { origin: ben }, { origin: ben })).toEqual(['swapped']);
   expect(alarmsAfter(...Array(3).fill({ origin: { ...ann, source: 'screen' } }))).toEqual(['swapped']);
-  expect(alarmsAfter(...Array(8).fill({ origin: null, decrypted: 0, undecryptable: 30 }))).toEqual(['undecryptable']);
+  expect(alarmsAfter(...Array(30).fill({ origin: null, decrypted: 0, undecryptable: 30 }))).toEqual(['undecryptable']);
 });
 
 test('a member must be listed, recently gone, or possibly in a breakout room', () => {
@@ -34,7 +34,8 @@ test('a member must be listed, recently gone, or possibly in a breakout room', (
   expect(['ann', 'ben', 'eve'].map((id) => watch.knows(id, 16_000))).toEqual([true, true, false]);
   expect(watch.knows('ben', 16_001)).toBe(false);
   watch.update(['ann'], true, 20_000);
-  expect(watch.knows('eve', 90_000)).toBe(true);
+  watch.noteDeparture('cleo', 20_000);
+  expect(['eve', 'cleo'].map((id) => watch.knows(id, 90_000))).toEqual([true, false]);
   watch.update(['ann'], false, 100_000);
   expect([115_000, 115_001].map((now) => watch.knows('eve', now))).toEqual([true, false]);
 });

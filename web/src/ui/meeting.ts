@@ -67,6 +67,9 @@ export function meetingView(app: App): View {
   return {
     element,
     update(s) {
+      // First: a node must not be able to freeze the lock by sending what another view fails to draw.
+      lock.update(s);
+      protection.update(s);
       const trouble = troubleOf(s);
       banner.hidden = trouble === null;
       if (trouble) setText(bannerText, trouble);
@@ -84,8 +87,6 @@ export function meetingView(app: App): View {
       setText(recordingSaid, raw(said.filter((x) => x !== false).join('. ')));
       sharing.hidden = !s.own.screen.on || s.own.screen.busy;
       sound.hidden = !s.soundBlocked;
-      lock.update(s);
-      protection.update(s);
       knocks.update(s);
       away.update(s);
       air.update(s);
