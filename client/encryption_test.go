@@ -14,6 +14,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/perc/sframe"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -305,4 +306,34 @@ func TestEncryptedVideoSurvivesLoss(t *testing.T) {
 	awaitFrames(t, ben.stream(wire.Camera), ann, "vp8", true, 30)
 	ann.chat("no alarm so far")
 	ben.awaitChat("no alarm so far", true)
+}
+
+func TestMembersDecryptOnlyTheirEpochs(t *testing.T) {
+	t.Parallel()
+	m := newMeeting(t)
+	p := newProxy(t, m.server)
+	ann, observer := m.join("Ann", with(encrypted, m.host, publish(microphone))), m.join("Observer", encrypted)
+	removed := m.join("Ben", with(encrypted, func(cfg *client.Config) { cfg.URL, cfg.TLS = p.url(), insecure(m.tls) }))
+	writeFrames(t, ann.Local(wire.Microphone), "opus")
+	s := observer.stream(wire.Microphone)
+	capture := func(members ...*member) []byte {
+		epoch := awaitGroup(t, members...).Epoch
+		return await(t, "a frame of the epoch", s.Packets(), func(p client.Packet) bool {
+			h, _, err := sframe.ParseHeader(p.Payload)
+			return err == nil && uint8(h.KID) == uint8(epoch)
+		}).Payload
+	}
+	before := capture(ann, observer, removed)
+	p.cut(true) // Ben does not learn of the removal, and so keeps all keys
+	must(t, "remove", func(ctx context.Context) error { return ann.Remove(ctx, removed.Participant()) })
+	between := capture(ann, observer)
+	joiner := m.join("Cat", encrypted)
+	after := capture(ann, observer, joiner)
+	for member, want := range map[*member][3]bool{removed: {true, false, false}, joiner: {false, false, true}} {
+		for i, payload := range [][]byte{before, between, after} {
+			if got := client.DecryptsOpus(member.Client, payload); got != want[i] {
+				t.Errorf("frame %d: decrypted = %v, want %v", i, got, want)
+			}
+		}
+	}
 }
