@@ -8,6 +8,7 @@ export const suites = {
     'meeting.test.mjs',
     'screens.test.mjs',
     'e2ee.test.mjs',
+    'e2ee-go.test.mjs',
     'hostile.test.mjs',
     'account.test.mjs',
     'whip.test.mjs',
@@ -23,7 +24,7 @@ export const suites = {
   // make acceptance
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'relay.test.mjs', 'handover.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
-  e2ee: ['hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
+  e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   screens: ['screens.test.mjs'],
   // make bench
   timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],

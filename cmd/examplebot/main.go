@@ -1,0 +1,176 @@
+// Examplebot shows how to use package client in an end-to-end encrypted meeting. It prints the
+// security code, plays an audio file in a loop and answers chat. After the message "mirror" it
+// sends the author's camera and microphone back instead of the file.
+//
+//	examplebot [-audio FILE.ogg] [-codec vp8] MEETING-LINK
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"net/url"
+	"os"
+	"os/signal"
+	"path"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/pion/webrtc/v4/pkg/media/oggreader"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const audioFrameDuration = 20 * time.Millisecond
+
+func main() {
+	audio := flag.String("audio", "", "Ogg Opus `file` with one 20 ms packet per page")
+	codec := flag.String("codec", "vp8", "video codec of the participants to mirror")
+	if flag.Parse(); flag.NArg() != 1 {
+		log.Fatal("usage: examplebot [-audio FILE.ogg] [-codec vp8] MEETING-LINK")
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx, flag.Arg(0), *audio, *codec); err != nil && ctx.Err() == nil {
+		log.Fatal(err)
+	}
+}
+
+type bot struct {
+	*client.Client
+	codec    string
+	mirrored atomic.Value // a participant ID
+}
+
+func run(ctx context.Context, link, audioFile, codec string) error {
+	parsed, err := url.Parse(link)
+	if err != nil {
+		return err
+	}
+	audio, err := readOpus(audioFile)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", audioFile, err)
+	}
+	c, err := client.Join(ctx, client.Config{
+		URL: link, Room: path.Base(parsed.Path), Name: "Bot", Knock: true, AutoSubscribe: true,
+		E2EE:    client.E2EEPreferred, // a link with #e2ee=required raises it
+		Publish: []client.Publication{{Source: wire.Microphone}, {Source: wire.Camera, Codec: codec}},
+	})
+	if err != nil {
+		return err
+	}
+	b := &bot{Client: c, codec: codec}
+	go b.play(audio)
+	go func() {
+		for s := range c.Streams() {
+			go b.mirror(ctx, s)
+		}
+	}()
+	for {
+		select {
+		case e := <-c.Events():
+			b.handleEvent(ctx, e)
+		case <-c.Done():
+			return c.Err()
+		case <-ctx.Done():
+			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+			defer cancel()
+			return c.Leave(ctx)
+		}
+	}
+}
+
+func (b *bot) handleEvent(ctx context.Context, event client.Event) {
+	switch e := event.(type) {
+	case *client.EncryptionStatus:
+		fmt.Printf("%s, %d members, security code %s\n", e.Mode, len(e.Members), e.SecurityCode)
+	case *client.Alarm:
+		fmt.Println("alarm:", e.Detail)
+	case *wire.ChatLine:
+		if e.From == b.Participant() {
+			return
+		}
+		if e.Text == "mirror" {
+			b.mirrored.Store(e.From)
+		}
+		if _, err := b.Chat(ctx, fmt.Sprintf("%s said: %.200s", e.Name, e.Text)); err != nil {
+			log.Print(err)
+		}
+	}
+}
+
+func (b *bot) play(packets [][]byte) {
+	ticker := time.NewTicker(audioFrameDuration)
+	defer ticker.Stop()
+	for i := 0; len(packets) > 0 && b.mirrored.Load() == nil && b.Err() == nil; i++ {
+		if err := b.Local(wire.Microphone).WriteFrame(packets[i%len(packets)], audioFrameDuration); err != nil {
+			log.Print(err)
+		}
+		<-ticker.C
+	}
+}
+
+// mirror reads every frame of a stream, and republishes those of the chosen participant.
+func (b *bot) mirror(ctx context.Context, s *client.Stream) {
+	track, video := b.Local(s.Track.Source), s.Track.Kind == wire.KindVideo
+	if track == nil || video && s.Track.Codec != b.codec {
+		return
+	}
+	var previous uint32
+	for active := false; ; {
+		f, err := s.ReadFrame(ctx)
+		if err != nil {
+			return
+		}
+		duration := audioFrameDuration
+		if video {
+			duration = min(time.Duration(f.Timestamp-previous)*time.Second/90000, time.Second)
+		}
+		previous = f.Timestamp
+		if b.mirrored.Load() != f.Participant {
+			active = false
+			continue
+		}
+		active = active || !video || f.KeyFrame
+		select {
+		case <-track.KeyFrames():
+			err = s.RequestKeyFrame()
+		default:
+		}
+		if active {
+			err = errors.Join(err, track.WriteFrame(f.Data, duration))
+		} else {
+			err = s.RequestKeyFrame()
+		}
+		if err != nil {
+			log.Print(err)
+		}
+	}
+}
+
+func readOpus(name string) (packets [][]byte, _ error) {
+	if name == "" {
+		return nil, nil
+	}
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	ogg, _, err := oggreader.NewWith(bytes.NewReader(data))
+	for err == nil {
+		var page []byte
+		if page, _, err = ogg.ParseNextPage(); err == nil && !bytes.HasPrefix(page, []byte("OpusTags")) {
+			packets = append(packets, page)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return packets, nil
+	}
+	return nil, err
+}
