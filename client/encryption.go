@@ -66,7 +66,7 @@ type EncryptionStatus struct {
 	Members []GroupMember
 	// Paused means that nothing is sent, because a member is missing from the roster.
 	Paused bool
-	// Restarts counts how often the group was replaced by a new one.
+	// Restarts counts how often the client had to enter the group anew.
 	Restarts int
 }
 
@@ -85,9 +85,10 @@ const (
 	AlarmTampered      AlarmReason = "tampered"      // media frames fail authentication
 	AlarmReplayed      AlarmReason = "replayed"      // media frames or messages arrive a second time
 	AlarmSwapped       AlarmReason = "swapped"       // a stream carries other media than the server says
-	AlarmUndecryptable AlarmReason = "undecryptable" // no frame of a stream was decryptable for 8 seconds
+	AlarmUndecryptable AlarmReason = "undecryptable" // no frame of a stream was decryptable for 30 seconds
 	AlarmMessage       AlarmReason = "message"       // a chat message or caption is forged or altered
 	AlarmHidden        AlarmReason = "hidden"        // the group has, or was to get, a member outside the roster
+	AlarmImpostor      AlarmReason = "impostor"      // a known participant appears with another signature key
 	AlarmRollback      AlarmReason = "rollback"      // the server orders an earlier epoch
 	AlarmDowngrade     AlarmReason = "downgrade"     // the server offers less than the meeting requires
 	AlarmHandshake     AlarmReason = "handshake"     // a commit or Welcome is invalid

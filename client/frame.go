@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -108,6 +109,7 @@ func (s *Stream) acceptFrame(in rtpframe.Frame) (Frame, bool) {
 	data, origin, encrypted := in.Data, e2ee.Origin{Participant: s.Participant, Source: s.Track.Source}, false
 	if c := s.slot.m.c; c.encryption != nil {
 		if r.decryptor == nil {
+			origin.Participant = cmp.Or(c.room.publisherOf(s.Track.ID), s.Participant) // as the roster shows it
 			r.decryptor = c.encryption.session.NewDecryptor(origin, c.link.isConnected)
 		}
 		data, origin, encrypted = r.decryptor.Decrypt(e2ee.Input{

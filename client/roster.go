@@ -75,6 +75,18 @@ func (r *roster) track(id string) (wire.Track, bool) {
 	return wire.Track{}, false
 }
 
+// publisherOf returns the ID of the participant that publishes a track, or "".
+func (r *roster) publisherOf(track string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.people {
+		if slices.ContainsFunc(p.Tracks, func(t wire.Track) bool { return t.ID == track }) {
+			return p.ID
+		}
+	}
+	return ""
+}
+
 // apply follows an event.
 func (r *roster) apply(e wire.Event) {
 	switch e := e.(type) {

@@ -14,6 +14,7 @@ package mls
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/sotto-edge/sotto/perc/mls/internal/ciphersuite"
 	"github.com/sotto-edge/sotto/perc/mls/internal/codec"
@@ -115,8 +116,8 @@ func InspectKeyPackage(suite CipherSuite, keyPackage []byte) (Member, error) {
 		return Member{}, err
 	}
 	leaf := &m.KeyPackage.Leaf
-	if leaf.Credential.Type != message.CredentialBasic {
-		return Member{}, errors.New("mls: the credential is not basic")
+	if leaf.Credential.Type != message.CredentialBasic || !slices.Contains(leaf.Capabilities.Credentials, message.CredentialBasic) {
+		return Member{}, errors.New("mls: the KeyPackage does not use and support basic credentials")
 	}
 	if err := errors.Join(m.KeyPackage.Verify(id), group.CheckUsable(m.KeyPackage, id)); err != nil {
 		return Member{}, err

@@ -2,6 +2,7 @@ package e2ee
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/perc/frame"
@@ -15,7 +16,7 @@ const (
 	forgedInWindow     = 3
 	replayedInWindow   = 10
 	swappedAfter       = 3 * time.Second
-	undecryptableAfter = 8 * time.Second
+	undecryptableAfter = 30 * time.Second
 	// repeatGrace follows the start of a stream or a repeated key frame, where the node's key frame
 	// cache repeats frames.
 	repeatGrace = 2 * time.Second
@@ -105,9 +106,17 @@ func (d *Decryptor) Decrypt(in Input) (data []byte, origin Origin, encrypted boo
 	if alarm := d.observe(in, origin, err); alarm != nil && d.online() {
 		d.session.mu.Lock()
 		defer d.session.mu.Unlock()
-		d.session.raiseAlarm(alarm)
+		if alarm.Kind != AlarmUndecryptable || d.session.isConnected(alarm.Participant) {
+			d.session.raiseAlarm(alarm)
+		}
 	}
 	return data, origin, encrypted
+}
+
+// isConnected is false for a participant without signaling, who cannot follow a change of keys.
+func (s *Session) isConnected(participant string) bool {
+	roster, _ := s.owner.Roster()
+	return !slices.ContainsFunc(roster, func(p wire.Participant) bool { return p.ID == participant && !p.Connected })
 }
 
 // observe returns the alarm that is due after a frame, if any.

@@ -2,6 +2,8 @@ package e2ee
 
 import (
 	"bytes"
+	"crypto/ed25519"
+	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -38,6 +40,9 @@ type membership struct {
 	mayAdd func(e2eeformat.Credential) bool
 	prove  Prover // nil for a guest
 
+	signatureKey []byte            // private, and the same in each of the session's leaves
+	knownKeys    map[string]string // the public signature key of every member so far, by participant
+
 	applicant *mls.Applicant
 	pending   *mls.PendingCommit
 	current   *epoch // nil outside the group
@@ -47,8 +52,12 @@ type membership struct {
 // newKeyPackage leaves the group and applies for a new leaf.
 func (m *membership) newKeyPackage() (string, error) {
 	m.leave()
+	if m.signatureKey == nil {
+		m.signatureKey, m.knownKeys = make([]byte, ed25519.SeedSize), map[string]string{}
+		rand.Read(m.signatureKey)
+	}
 	var err error
-	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, Credential: m.encodeCredential})
+	m.applicant, err = mls.NewApplicant(mls.Config{Suite: mls.X25519, SignatureKey: m.signatureKey, Credential: m.encodeCredential})
 	if err != nil {
 		return "", err
 	}
@@ -124,7 +133,7 @@ func (m *membership) inspect(add wire.E2EEAdd) []byte {
 		return nil
 	}
 	credential, err := e2eeformat.ParseCredential(leaf.Credential)
-	if err != nil || credential.Participant != add.Participant || !m.mayAdd(credential) {
+	if err != nil || credential.Participant != add.Participant || m.checkSignatureKey(member{credential, leaf}) != nil || !m.mayAdd(credential) {
 		return nil
 	}
 	return keyPackage
@@ -188,6 +197,9 @@ func (m *membership) enter(number int64, next *mls.Epoch) (err error) {
 	if settings.Pin < m.pin {
 		return &Alarm{Kind: AlarmDowngrade, Detail: "the group is weaker than the meeting requires"}
 	}
+	if settings.Pin != m.pin { // or any member could raise the others' pin
+		return errors.New("e2ee: the group's flags exceed the meeting's policy")
+	}
 	actual := int64(settings.EpochOffset) + int64(min(next.Number(), math.MaxUint32+1))
 	if err := m.checkOrder(actual); err != nil {
 		return err
@@ -201,7 +213,10 @@ func (m *membership) enter(number int64, next *mls.Epoch) (err error) {
 	}
 	m.leave()
 	m.current = &epoch{next, number, members}
-	m.last, m.pin = *m.current, settings.Pin
+	m.last = *m.current
+	for _, other := range members {
+		m.knownKeys[other.Participant] = string(other.leaf.SignatureKey)
+	}
 	return nil
 }
 
@@ -227,11 +242,22 @@ func (m *membership) parseMembers(e *mls.Epoch) ([]member, error) {
 			return nil, &Alarm{AlarmHidden, participant, "two leaves name one participant"}
 		}
 		seen[participant] = true
+		if err := m.checkSignatureKey(members[i]); err != nil {
+			return nil, err
+		}
 		if leaf.Leaf >= e2eeformat.MaxLeaves {
 			return nil, errors.New("e2ee: the group is too large")
 		}
 	}
 	return members, nil
+}
+
+// checkSignatureKey keeps the node from replacing a member's leaf with its own under that name.
+func (m *membership) checkSignatureKey(other member) error {
+	if key, known := m.knownKeys[other.Participant]; known && key != string(other.leaf.SignatureKey) {
+		return &Alarm{AlarmImpostor, other.Participant, "a known participant has another signature key"}
+	}
+	return nil
 }
 
 // leave zeroizes the secrets of the group.

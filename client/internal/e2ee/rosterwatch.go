@@ -12,6 +12,7 @@ const removalGrace = 15 * time.Second
 type rosterWatch struct {
 	present           map[string]bool
 	leftAt            map[string]time.Time
+	departed          map[string]bool // known to have left the meeting, not just the room
 	breakoutsOpen     bool
 	breakoutsClosedAt time.Time
 }
@@ -36,9 +37,18 @@ func (w *rosterWatch) update(participants []string, breakoutsOpen bool, now time
 	w.present, w.breakoutsOpen = present, breakoutsOpen
 }
 
+func (w *rosterWatch) noteDeparture(participant string) {
+	if w.departed == nil {
+		w.departed = map[string]bool{}
+	}
+	w.departed[participant] = true
+}
+
 // knows reports whether a participant is accounted for. While there are breakout rooms the roster
-// covers only one of them, so every participant is.
+// covers only one of them, so every participant is that has not departed.
 func (w *rosterWatch) knows(participant string, now time.Time) bool {
-	return w.breakoutsOpen || w.present[participant] ||
-		now.Sub(w.breakoutsClosedAt) <= removalGrace || now.Sub(w.leftAt[participant]) <= removalGrace
+	if w.present[participant] || now.Sub(w.leftAt[participant]) <= removalGrace {
+		return true
+	}
+	return !w.departed[participant] && (w.breakoutsOpen || now.Sub(w.breakoutsClosedAt) <= removalGrace)
 }

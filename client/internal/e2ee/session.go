@@ -5,7 +5,6 @@
 package e2ee
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -63,6 +62,7 @@ type Session struct {
 	status      Status
 	changed     chan struct{} // closed and replaced when status changes
 	restarts    int
+	resetFor    []AlarmKind
 	held        []heldEvent // chat and captions that wait for the client's first keys
 	alarmed     map[Alarm]time.Time
 	retryAt     time.Time // when to offer a KeyPackage again after a refusal
@@ -71,8 +71,9 @@ type Session struct {
 }
 
 type heldEvent struct {
-	event wire.Event
-	until time.Time
+	event          wire.Event
+	until          time.Time
+	duringFallback bool
 }
 
 // NewSession returns a Session that sends and accepts nothing until it is started.
@@ -108,8 +109,11 @@ func (s *Session) Handle(event wire.Event) {
 	defer s.mu.Unlock()
 	switch e := event.(type) {
 	case *wire.ChatLine, *wire.ChatEdited, *wire.ChatDeleted, *wire.CaptionLine:
-		s.held = append(s.held, heldEvent{e, time.Now().Add(keyTimeout)})
+		s.held = append(s.held, heldEvent{e, time.Now().Add(keyTimeout), s.transitions.acceptsPlaintext})
 	case *wire.Joined, *wire.Left, *wire.Breakouts:
+		if left, ok := e.(*wire.Left); ok && left.Reason != wire.LeftMoved {
+			s.roster.noteDeparture(left.Participant)
+		}
 		s.updateRoster()
 		s.owner.Deliver(e)
 		return
@@ -169,6 +173,7 @@ func (s *Session) Close() {
 	s.closed = true
 	s.media.Store(&mediaMode{})
 	s.membership.leave()
+	clear(s.membership.signatureKey)
 	s.messages.keys.erase()
 	s.ring.EraseBefore(math.MaxUint64)
 	s.wakeWaiters()
@@ -292,16 +297,20 @@ func (s *Session) commit(task *wire.E2EETask) error {
 
 // advance enters an epoch by means of apply and installs its keys.
 func (s *Session) advance(number int64, wrappedChatKeys string, apply func() error) error {
-	previous := s.membership.last
+	restarted := s.membership.last.number > 0 && !s.isMember()
 	if err := apply(); err != nil {
 		// A new leaf helps against a bad message, not against a node that insists on less.
-		if kind := alarmOf(err).Kind; kind != AlarmRollback && kind != AlarmDowngrade {
+		switch kind := alarmOf(err).Kind; kind {
+		case AlarmRollback:
+		case AlarmDowngrade:
+			s.resetOnce(kind, number)
+		default:
 			s.owner.Send(&wire.E2EEReset{Epoch: number})
 		}
 		return err
 	}
 	e := s.membership.current
-	if previous.Epoch != nil && !bytes.Equal(previous.GroupID(), e.GroupID()) {
+	if restarted {
 		s.restarts++
 	}
 	chatKey, err := e.Export(e2eeformat.LabelChat, nil, e2eeformat.KeySize)
@@ -329,6 +338,15 @@ func (s *Session) advance(number int64, wrappedChatKeys string, apply func() err
 	return nil
 }
 
+// resetOnce asks for a new leaf the first time that a kind of violation occurs, in case a member
+// rather than the node is at fault.
+func (s *Session) resetOnce(kind AlarmKind, epoch int64) {
+	if !slices.Contains(s.resetFor, kind) {
+		s.resetFor = append(s.resetFor, kind)
+		s.owner.Send(&wire.E2EEReset{Epoch: epoch})
+	}
+}
+
 // publish derives the status and the media mode from the state, and delivers held events.
 func (s *Session) publish() {
 	if s.membership.pin != e2eeformat.PinNone {
@@ -339,6 +357,9 @@ func (s *Session) publish() {
 		for _, m := range s.membership.last.members {
 			s.transitions.paused = !s.checkInRoster(m.Credential) || s.transitions.paused
 		}
+	}
+	if s.transitions.paused {
+		s.resetOnce(AlarmHidden, s.membership.last.number)
 	}
 	if status := s.buildStatus(); !reflect.DeepEqual(status, s.status) {
 		s.status, s.started = status, s.started || status.Mode != Starting
@@ -351,7 +372,7 @@ func (s *Session) publish() {
 		if sealed, _ := sealedOf(next.event); sealed != "" && !s.isMember() && time.Now().Before(next.until) && len(s.held) < maxHeldEvents {
 			break
 		}
-		if s.messages.open(next.event, s.membership.pin == e2eeformat.PinNone) {
+		if s.messages.open(next.event, next.duringFallback && s.membership.pin == e2eeformat.PinNone) {
 			s.owner.Deliver(next.event)
 		}
 	}
@@ -382,9 +403,11 @@ func (s *Session) buildStatus() Status {
 
 func (s *Session) updateRoster() {
 	participants, breakoutsOpen := s.owner.Roster()
-	ids := make([]string, len(participants))
-	for i, p := range participants {
-		ids[i] = p.ID
+	ids := make([]string, 0, len(participants))
+	for _, p := range participants {
+		if !p.Broadcast {
+			ids = append(ids, p.ID)
+		}
 	}
 	s.joinTimes.noteRoster(ids, time.Now())
 	s.roster.update(ids, breakoutsOpen, time.Now())

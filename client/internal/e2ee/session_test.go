@@ -210,6 +210,45 @@ func TestHiddenMember(t *testing.T) {
 	})
 }
 
+func TestImpostorIsRefused(t *testing.T) {
+	withMeeting(t, func(t *testing.T, n *node, ann, ben *peer) {
+		// Ann keeps her signature key across a restart.
+		n.broadcast(&wire.E2EEExcluded{Reason: wire.ResetRestart})
+		n.distribute(n.order(ann, true, ben), ben)
+		if status := ben.Status(); status.Epoch != 2 || status.Restarts != 1 {
+			t.Errorf("after a restart: %+v", status)
+		}
+		ben.Handle(&wire.E2EEExcluded{Reason: wire.ResetRestart})
+		forged := n.order(n.connect("ann", wire.EncryptionRequired), true, ben)
+		ben.Handle(&wire.E2EEWelcome{Epoch: 3, Welcome: forged.Welcome})
+		if ben.expectAlarms(AlarmImpostor); ben.Status().Epoch != 2 {
+			t.Error("entered the impostor's group")
+		}
+	})
+}
+
+func TestPreferredMeetingTrustsNeitherFlagsNorPlaintext(t *testing.T) {
+	n := &node{t: t}
+	ann, eve := n.connect("ann", wire.EncryptionPreferred), n.connect("eve", wire.EncryptionRequired)
+	n.distribute(n.order(eve, true, ann), ann)
+	ann.delivered = nil
+	ann.Handle(&wire.ChatLine{ID: "c1", From: "eve", Text: "plaintext without a fallback"})
+	if status := ann.Status(); status.Pin != e2eeformat.PinNone || status.Epoch != 0 || len(ann.delivered) > 0 {
+		t.Errorf("status %+v, %d events", status, len(ann.delivered))
+	}
+}
+
+func TestBreakoutsDoNotExcuseDepartedMembers(t *testing.T) {
+	var w rosterWatch
+	now := time.Now()
+	w.update([]string{"moved", "left"}, true, now)
+	w.noteDeparture("left")
+	w.update(nil, true, now)
+	if later := now.Add(2 * removalGrace); !w.knows("left", now) || w.knows("left", later) || !w.knows("moved", later) {
+		t.Error("only a participant that moved stays accounted for")
+	}
+}
+
 func TestForgedChat(t *testing.T) {
 	withMeeting(t, func(t *testing.T, _ *node, ann, ben *peer) {
 		request, err := ann.Seal(t.Context(), &wire.Chat{Text: "hello"})
@@ -257,7 +296,7 @@ func TestMediaAlarms(t *testing.T) {
 		withMeeting(t, func(t *testing.T, n *node, ann, ben *peer) {
 			d, first := ben.NewDecryptor(Origin{"cat", wire.Microphone}, func() bool { return true }), ann.encrypt()
 			d.Decrypt(Input{Codec: frame.Opus, Data: first, Arrived: time.Now()})
-			for i := 0; i < 100 && len(ben.alarms) == 0; i++ {
+			for i := 0; i < 400 && len(ben.alarms) == 0; i++ {
 				n.wait(100 * time.Millisecond)
 				data, origin, _ := d.Decrypt(Input{Codec: frame.Opus, Data: change(ann.encrypt(), first), Arrived: time.Now()})
 				if (data != nil) != (want == AlarmSwapped) || data != nil && origin.Participant != "ann" || i == 0 && len(ben.alarms) > 0 {

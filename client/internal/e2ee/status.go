@@ -27,7 +27,7 @@ type Status struct {
 	Code    string
 	Members []e2eeformat.Credential
 	Paused  bool
-	// Restarts counts the changes of the group ID, which the node cannot conceal.
+	// Restarts counts how often the client entered a group again, which breaks the chain of commits.
 	Restarts int
 }
 
@@ -42,6 +42,7 @@ const (
 	AlarmUndecryptable AlarmKind = "undecryptable"
 	AlarmMessage       AlarmKind = "message"
 	AlarmHidden        AlarmKind = "hidden"
+	AlarmImpostor      AlarmKind = "impostor"
 	AlarmRollback      AlarmKind = "rollback"
 	AlarmDowngrade     AlarmKind = "downgrade"
 	AlarmHandshake     AlarmKind = "handshake"
