@@ -110,7 +110,7 @@ func (s *Stream) acceptFrame(in rtpframe.Frame) (Frame, bool) {
 	if c := s.slot.m.c; c.encryption != nil {
 		if r.decryptor == nil {
 			origin.Participant = cmp.Or(c.room.publisherOf(s.Track.ID), s.Participant) // as the roster shows it
-			r.decryptor = c.encryption.session.NewDecryptor(origin, c.link.isConnected)
+			r.decryptor = e2ee.NewDecryptor(c.encryption.session, origin, c.link.isConnected)
 		}
 		data, origin, encrypted = r.decryptor.Decrypt(e2ee.Input{
 			Codec: in.Codec, Data: in.Data, KeyFrame: in.KeyFrame, Redundant: in.Redundant, Arrived: in.Arrived,

@@ -17,6 +17,7 @@ import (
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
 
+	"github.com/sotto-edge/sotto/client/internal/e2ee"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -204,7 +205,7 @@ func (m *media) add(p Publication) (*LocalTrack, error) {
 		return nil, err
 	}
 	if e := m.c.encryption; e != nil && !p.Encrypted {
-		if t.frames.encryptor = e.session.NewEncryptor(p.Source); t.frames.encryptor == nil {
+		if t.frames.encryptor = e2ee.NewEncryptor(e.session, p.Source); t.frames.encryptor == nil {
 			return nil, fmt.Errorf("client: source %q cannot be encrypted", p.Source)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log"
 	"net/url"
 	"os"
@@ -21,8 +20,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pion/webrtc/v4/pkg/media/oggreader"
-
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -30,7 +27,7 @@ import (
 const audioFrameDuration = 20 * time.Millisecond
 
 func main() {
-	audio := flag.String("audio", "", "Ogg Opus `file` with one 20 ms packet per page")
+	audio := flag.String("audio", "", "Ogg Opus `file` with 20 ms frames")
 	codec := flag.String("codec", "vp8", "video codec of the participants to mirror")
 	if flag.Parse(); flag.NArg() != 1 {
 		log.Fatal("usage: examplebot [-audio FILE.ogg] [-codec vp8] MEETING-LINK")
@@ -154,6 +151,7 @@ func (b *bot) mirror(ctx context.Context, s *client.Stream) {
 	}
 }
 
+// readOpus returns the audio packets of an Ogg Opus file (RFC 3533 §6, RFC 7845 §3).
 func readOpus(name string) (packets [][]byte, _ error) {
 	if name == "" {
 		return nil, nil
@@ -162,15 +160,25 @@ func readOpus(name string) (packets [][]byte, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	ogg, _, err := oggreader.NewWith(bytes.NewReader(data))
-	for err == nil {
-		var page []byte
-		if page, _, err = ogg.ParseNextPage(); err == nil && !bytes.HasPrefix(page, []byte("OpusTags")) {
-			packets = append(packets, page)
+	const headerSize, headerPackets = 27, 2
+	var packet []byte
+	for len(data) > 0 {
+		if len(data) < headerSize || !bytes.HasPrefix(data, []byte("OggS")) || len(data) < headerSize+int(data[headerSize-1]) {
+			return nil, errors.New("invalid Ogg page")
+		}
+		segments := data[headerSize:][:data[headerSize-1]]
+		data = data[headerSize+len(segments):]
+		for _, size := range segments {
+			if int(size) > len(data) {
+				return nil, errors.New("truncated Ogg page")
+			}
+			if packet, data = append(packet, data[:size]...), data[size:]; size < 255 {
+				packets, packet = append(packets, packet), nil
+			}
 		}
 	}
-	if errors.Is(err, io.EOF) {
-		return packets, nil
+	if len(packets) <= headerPackets || !bytes.HasPrefix(packets[0], []byte("OpusHead")) {
+		return nil, errors.New("no Opus audio")
 	}
-	return nil, err
+	return packets[headerPackets:], nil
 }

@@ -18,7 +18,7 @@ let ff
 
 before(async () => {
   execFileSync('go', ['build', '-o', binary, './cmd/examplebot'], { cwd: root })
-  execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `sine=${botTone}:d=4`, '-c:a', 'libopus', '-page_duration', '20000', audio])
+  execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `sine=${botTone}:d=4`, '-c:a', 'libopus', audio])
   await server.start()
   ;[cr, ff] = await Promise.all([chromium(), firefox()])
 }, { timeout })

@@ -33,7 +33,7 @@ type Encryptor struct {
 }
 
 // NewEncryptor returns an Encryptor, or nil for an unknown source.
-func (s *Session) NewEncryptor(source wire.Source) *Encryptor {
+func NewEncryptor(s *Session, source wire.Source) *Encryptor {
 	for number, name := range sources {
 		if name == source {
 			return &Encryptor{s, frame.NewSender(&s.ring, frame.Source(number))}
@@ -78,7 +78,7 @@ type Decryptor struct {
 
 // NewDecryptor returns a Decryptor for a stream that the node attributes to claimed. It raises no
 // alarm unless online reports that signaling is connected, since slots and keys may be out of date.
-func (s *Session) NewDecryptor(claimed Origin, online func() bool) *Decryptor {
+func NewDecryptor(s *Session, claimed Origin, online func() bool) *Decryptor {
 	return &Decryptor{session: s, claimed: claimed, online: online}
 }
 
@@ -106,17 +106,17 @@ func (d *Decryptor) Decrypt(in Input) (data []byte, origin Origin, encrypted boo
 	if alarm := d.observe(in, origin, err); alarm != nil && d.online() {
 		d.session.mu.Lock()
 		defer d.session.mu.Unlock()
-		if alarm.Kind != AlarmUndecryptable || d.session.isConnected(alarm.Participant) {
+		if alarm.Kind != AlarmUndecryptable || d.isSenderConnected() {
 			d.session.raiseAlarm(alarm)
 		}
 	}
 	return data, origin, encrypted
 }
 
-// isConnected is false for a participant without signaling, who cannot follow a change of keys.
-func (s *Session) isConnected(participant string) bool {
-	roster, _ := s.owner.Roster()
-	return !slices.ContainsFunc(roster, func(p wire.Participant) bool { return p.ID == participant && !p.Connected })
+// isSenderConnected is false for a participant without signaling, who cannot follow a change of keys.
+func (d *Decryptor) isSenderConnected() bool {
+	roster, _ := d.session.owner.Roster()
+	return !slices.ContainsFunc(roster, func(p wire.Participant) bool { return p.ID == d.claimed.Participant && !p.Connected })
 }
 
 // observe returns the alarm that is due after a frame, if any.

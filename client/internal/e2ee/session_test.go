@@ -57,7 +57,7 @@ func (p *peer) expectAlarms(want ...AlarmKind) {
 }
 
 func (p *peer) encrypt() []byte {
-	data, err := p.NewEncryptor(wire.Microphone).Encrypt(frame.Opus, []byte("audio"))
+	data, err := NewEncryptor(p.Session, wire.Microphone).Encrypt(frame.Opus, []byte("audio"))
 	if err != nil {
 		p.node.t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func TestDowngradeIsRefused(t *testing.T) {
 		ann.expectAlarms(AlarmDowngrade)
 		ann.delivered = nil
 		ann.Handle(&wire.ChatLine{ID: "c1", From: "ben", Text: "plaintext"})
-		accepted, _, _ := ann.NewDecryptor(Origin{}, nil).Decrypt(Input{Codec: frame.Opus, Data: []byte("audio"), Arrived: time.Now()})
+		accepted, _, _ := NewDecryptor(ann.Session, Origin{}, nil).Decrypt(Input{Codec: frame.Opus, Data: []byte("audio"), Arrived: time.Now()})
 		if bytes.Contains(ann.encrypt(), []byte("audio")) || accepted != nil || len(ann.delivered) > 0 {
 			t.Error("plaintext is sent or accepted")
 		}
@@ -294,7 +294,7 @@ func TestMediaAlarms(t *testing.T) {
 		AlarmSwapped:       func(fresh, _ []byte) []byte { return fresh },
 	} {
 		withMeeting(t, func(t *testing.T, n *node, ann, ben *peer) {
-			d, first := ben.NewDecryptor(Origin{"cat", wire.Microphone}, func() bool { return true }), ann.encrypt()
+			d, first := NewDecryptor(ben.Session, Origin{"cat", wire.Microphone}, func() bool { return true }), ann.encrypt()
 			d.Decrypt(Input{Codec: frame.Opus, Data: first, Arrived: time.Now()})
 			for i := 0; i < 400 && len(ben.alarms) == 0; i++ {
 				n.wait(100 * time.Millisecond)
