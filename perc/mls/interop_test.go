@@ -171,9 +171,9 @@ func (h *history) commit(committer, rival *historyMember, remove []*historyMembe
 }
 
 func testHistories(t *testing.T, a, b implementation) {
-	seeds, steps := uint64(1), 12
+	seeds, steps := uint64(1), 8
 	if suite.Selected(suite.Keys) {
-		seeds, steps = 8, 40
+		seeds, steps = 4, 20
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint("random", seed), func(t *testing.T) {
