@@ -36,6 +36,8 @@ type membership struct {
 	room string
 	self e2eeformat.Credential
 	pin  e2eeformat.Pin // only rises
+	// report takes the reason why a KeyPackage is refused, if it calls for an alarm.
+	report func(error)
 	// mayAdd reports whether a participant may be given the keys.
 	mayAdd func(e2eeformat.Credential) bool
 	prove  Prover // nil for a guest
@@ -85,7 +87,7 @@ func (m *membership) commit(task *wire.E2EETask) (_ *mls.PendingCommit, refused 
 	var removed []uint32
 	present := map[string]bool{}
 	for _, other := range base.members {
-		if other.leaf.Leaf != base.OwnLeaf() && slices.Contains(task.Remove, other.Participant) {
+		if other.leaf.Leaf != base.OwnLeaf() && !slices.Contains(task.Keep, other.Participant) {
 			removed = append(removed, other.leaf.Leaf)
 		} else {
 			present[other.Participant] = true
@@ -133,7 +135,11 @@ func (m *membership) inspect(add wire.E2EEAdd) []byte {
 		return nil
 	}
 	credential, err := e2eeformat.ParseCredential(leaf.Credential)
-	if err != nil || credential.Participant != add.Participant || m.checkSignatureKey(member{credential, leaf}) != nil || !m.mayAdd(credential) {
+	if err != nil || credential.Participant != add.Participant || !m.mayAdd(credential) {
+		return nil
+	}
+	if err := m.checkSignatureKey(member{credential, leaf}); err != nil {
+		m.report(err)
 		return nil
 	}
 	return keyPackage

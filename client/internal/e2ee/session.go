@@ -62,7 +62,6 @@ type Session struct {
 	status      Status
 	changed     chan struct{} // closed and replaced when status changes
 	restarts    int
-	resetFor    []AlarmKind
 	held        []heldEvent // chat and captions that wait for the client's first keys
 	alarmed     map[Alarm]time.Time
 	retryAt     time.Time // when to offer a KeyPackage again after a refusal
@@ -79,7 +78,7 @@ type heldEvent struct {
 // NewSession returns a Session that sends and accepts nothing until it is started.
 func NewSession(owner Owner, pin e2eeformat.Pin) *Session {
 	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}}
-	s.membership = membership{pin: pin, mayAdd: s.checkInRoster}
+	s.membership = membership{pin: pin, report: s.report, mayAdd: s.checkInRoster}
 	s.messages = messages{keys: chatKeys{}, alarm: s.raiseAlarm}
 	s.media.Store(&mediaMode{})
 	return s
@@ -110,7 +109,7 @@ func (s *Session) Handle(event wire.Event) {
 	switch e := event.(type) {
 	case *wire.ChatLine, *wire.ChatEdited, *wire.ChatDeleted, *wire.CaptionLine:
 		s.held = append(s.held, heldEvent{e, time.Now().Add(keyTimeout), s.transitions.acceptsPlaintext})
-	case *wire.Joined, *wire.Left, *wire.Breakouts:
+	case *wire.Joined, *wire.Updated, *wire.Left, *wire.Breakouts:
 		if left, ok := e.(*wire.Left); ok && left.Reason != wire.LeftMoved {
 			s.roster.noteDeparture(left.Participant)
 		}
@@ -299,12 +298,7 @@ func (s *Session) commit(task *wire.E2EETask) error {
 func (s *Session) advance(number int64, wrappedChatKeys string, apply func() error) error {
 	restarted := s.membership.last.number > 0 && !s.isMember()
 	if err := apply(); err != nil {
-		// A new leaf helps against a bad message, not against a node that insists on less.
-		switch kind := alarmOf(err).Kind; kind {
-		case AlarmRollback:
-		case AlarmDowngrade:
-			s.resetOnce(kind, number)
-		default:
+		if alarmOf(err).Kind != AlarmRollback { // a message of an earlier epoch leaves the current one usable
 			s.owner.Send(&wire.E2EEReset{Epoch: number})
 		}
 		return err
@@ -338,15 +332,6 @@ func (s *Session) advance(number int64, wrappedChatKeys string, apply func() err
 	return nil
 }
 
-// resetOnce asks for a new leaf the first time that a kind of violation occurs, in case a member
-// rather than the node is at fault.
-func (s *Session) resetOnce(kind AlarmKind, epoch int64) {
-	if !slices.Contains(s.resetFor, kind) {
-		s.resetFor = append(s.resetFor, kind)
-		s.owner.Send(&wire.E2EEReset{Epoch: epoch})
-	}
-}
-
 // publish derives the status and the media mode from the state, and delivers held events.
 func (s *Session) publish() {
 	if s.membership.pin != e2eeformat.PinNone {
@@ -358,8 +343,9 @@ func (s *Session) publish() {
 			s.transitions.paused = !s.checkInRoster(m.Credential) || s.transitions.paused
 		}
 	}
-	if s.transitions.paused {
-		s.resetOnce(AlarmHidden, s.membership.last.number)
+	if s.transitions.paused && !s.status.Paused {
+		// If a committer is at fault, this makes an honest node order a commit that drops the leaf.
+		s.owner.Send(&wire.E2EEReset{Epoch: s.membership.last.number})
 	}
 	if status := s.buildStatus(); !reflect.DeepEqual(status, s.status) {
 		s.status, s.started = status, s.started || status.Mode != Starting

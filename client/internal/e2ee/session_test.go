@@ -83,6 +83,9 @@ func (n *node) broadcast(e wire.Event) {
 // order has a member make the next commit, and joins its parts.
 func (n *node) order(committer *peer, create bool, joiners ...*peer) (commit wire.E2EECommit) {
 	task := &wire.E2EETask{Epoch: n.epoch + 1, Create: create}
+	for _, p := range n.roster {
+		task.Keep = append(task.Keep, p.ID)
+	}
 	for _, p := range joiners {
 		task.Add = append(task.Add, wire.E2EEAdd{Participant: p.id, KeyPackage: takeSent[*wire.E2EEKey](p)[0].KeyPackage})
 	}
@@ -206,6 +209,16 @@ func TestHiddenMember(t *testing.T) {
 		ann.expectAlarms(AlarmHidden, AlarmHidden)
 		if _, err := ann.Seal(t.Context(), &wire.Chat{Text: "secret"}); !errors.Is(err, ErrNoKey) || ann.encrypt() != nil {
 			t.Errorf("sends to a hidden member: %v", err)
+		}
+	})
+}
+
+func TestCommitRemovesLeavesThatAreNotKept(t *testing.T) {
+	withMeeting(t, func(t *testing.T, n *node, ann, _ *peer) {
+		n.roster, n.peers = n.roster[:1], n.peers[:1]
+		n.distribute(n.order(ann, false))
+		if members := ann.Status().Members; len(members) != 1 {
+			t.Errorf("members = %v", members)
 		}
 	})
 }
