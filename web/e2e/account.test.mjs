@@ -229,7 +229,9 @@ test('account holders are verified, and a guest who takes the name of one is not
   // The server also tells this guest a false name for Bob.
   const renameBob = (page) => page.routeWebSocket(/\/ws$/, (ws) => ws.connectToServer().onMessage((m) => ws.send(m.replaceAll('Bob Berg', 'The Director'))))
   const guest = await cr.person('Guest', link(server, room, 'Alice Moreau', invite.hash), { ...small, prepare: renameBob })
-  await bob.page.goto(link(server, room, ''))
+  await bob.page.goto(`${server.url}/m/${room}?lang=en`)
+  await until('Bob can join', () => bob.do(() => window.sotto?.account.state.user && window.sotto.state.screen === 'preview' && !document.querySelector('[data-action=join]').disabled))
+  await bob.do(() => document.querySelector('[data-action=join]').click())
   await tileBadges(guest, ['Alice Moreau (you): guest', 'Alice Moreau: verified', 'Bob Berg: verified'])
   await tileBadges(bob, ['Alice Moreau: guest', 'Alice Moreau: verified', 'Bob Berg (you): verified'])
   const aliceId = await alice.do(() => window.sotto.state.me)
