@@ -23,7 +23,6 @@ STATICCHECK := $(TOOLS)/staticcheck-v0.8.2
 GOFUMPT     := $(TOOLS)/gofumpt-v0.12.0
 ERRORLINT   := $(TOOLS)/go-errorlint-v1.8.0
 MISSPELL    := $(TOOLS)/misspell-v0.3.4
-LINTERS     := $(STATICCHECK) $(GOFUMPT) $(ERRORLINT) $(MISSPELL)
 
 # Source files, without generated and installed trees.
 SOURCES    = find . \( -name node_modules -o -name .git -o -name .tools -o -name dist -o -name testdata -o -path ./bin -o -path ./web/e2e/out \) -prune -o -type f
@@ -45,7 +44,7 @@ COMPARE_FLAGS   ?=
 WITH_BINARY = SOTTO_BIN=$(CURDIR)/$(BIN)
 
 .PHONY: help run build check test acceptance deps e2e pages fuzz soak generate bench timing compare \
-        vet lint unit go-test race web generated cross
+        vet lint gofumpt staticcheck errorlint misspell unit go-test race web generated cross
 
 ## run: build and serve on https://localhost:8443 (needs only Go)
 run: build
@@ -115,11 +114,19 @@ help:
 vet: build
 	$(GO) vet ./...
 
-lint: $(LINTERS)
+lint: gofumpt staticcheck errorlint misspell
+
+gofumpt: $(GOFUMPT)
 	@bad=$$($(GO_FILES) | xargs -0 -r $(GOFUMPT) -l); \
 	 if [ -n "$$bad" ]; then echo "gofumpt would change:"; echo "$$bad"; exit 1; fi
+
+staticcheck: $(STATICCHECK)
 	$(STATICCHECK) ./...
+
+errorlint: $(ERRORLINT)
 	$(ERRORLINT) ./...
+
+misspell: $(MISSPELL)
 	@$(TEXT_FILES) | xargs -0 -r $(MISSPELL) -error
 
 unit:
