@@ -93,6 +93,8 @@ type Config struct {
 	// Account, with E2EE, shows the client to the other members as verified. Without it the client
 	// is a guest to them. It does not affect the join token.
 	Account *Account
+	// PERC, if set, starts or joins a PERC meeting. It excludes E2EE, and Profiles is ignored.
+	PERC *PERCConfig
 	// Logger receives lifecycle events. If nil, nothing is logged.
 	Logger *slog.Logger
 
@@ -186,11 +188,17 @@ func (c *Client) join(ctx context.Context) error {
 		token = reply.Token
 		c.http.CloseIdleConnections() // a WebSocket takes none that was used before: the server need not hold it
 	}
-	var err error
-	if c.media, err = newMedia(c); err != nil {
+	perc, err := newPERCSession(ctx, c.cfg)
+	if err != nil {
+		return err
+	}
+	if c.media, err = newMedia(c, perc); err != nil {
 		return err
 	}
 	request := &wire.Join{Version: wire.Version, Token: token, Name: c.cfg.Name, Pass: c.cfg.Pass, Client: "go/1", Data: c.cfg.Data}
+	if perc != nil {
+		request.PERC = perc.cfg.Resource.String()
+	}
 	for _, p := range c.cfg.Publish {
 		if _, err := c.media.add(p); err != nil {
 			return errors.Join(err, c.media.close())
@@ -226,7 +234,13 @@ func (c *Client) join(ctx context.Context) error {
 	if !c.cfg.NoFeedback {
 		c.work.Go(func() { c.media.repair(ctx) })
 	}
+	if perc != nil {
+		c.work.Go(func() { perc.followKeys(ctx, c) })
+	}
 	go c.run(ctx)
+	if perc != nil && !joined.PERC { // an older server would forward the ciphertext to any client
+		return errors.Join(errors.New("client: the server does not support PERC"), c.Close())
+	}
 	return nil
 }
 

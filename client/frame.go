@@ -144,6 +144,7 @@ func (s *Stream) requestKeyFrameSoon() {
 // frameWriter is the state of LocalTrack.WriteLayerFrame.
 type frameWriter struct {
 	encryptor *e2ee.Encryptor // nil unless the client encrypts the track
+	overhead  uint16          // bytes that PERC adds to each packet
 
 	mu          sync.Mutex
 	packetizers [maxLayers]*rtpframe.Packetizer
@@ -189,7 +190,7 @@ func (t *LocalTrack) packetizeFrame(layer int, data []byte, duration time.Durati
 		w.dropped = sent == nil
 	}
 	if w.packetizers[layer] == nil {
-		w.packetizers[layer] = rtpframe.NewPacketizer(t.codec.payload(), t.codec.ClockRate)
+		w.packetizers[layer] = rtpframe.NewPacketizer(t.codec.payload(), t.codec.ClockRate, w.overhead)
 	}
 	return w.packetizers[layer].Packetize(data, sent, uint32(duration.Seconds()*float64(t.codec.ClockRate)+0.5)), nil
 }

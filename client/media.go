@@ -18,6 +18,7 @@ import (
 	"github.com/pion/webrtc/v4"
 
 	"github.com/sotto-edge/sotto/client/internal/e2ee"
+	"github.com/sotto-edge/sotto/client/internal/inner"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -34,6 +35,7 @@ type media struct {
 	pc     *webrtc.PeerConnection
 	mux    ice.UDPMux // nil without Config.Conn
 	offers *queue[*wire.Offer]
+	perc   *percSession // nil outside PERC meetings
 	// negotiating is the goroutine that does; it ends before the rest is closed.
 	negotiating sync.WaitGroup
 
@@ -52,9 +54,9 @@ type media struct {
 	changed chan struct{} // closed when state changes, and made anew
 }
 
-func newMedia(c *Client) (*media, error) {
+func newMedia(c *Client, perc *percSession) (*media, error) {
 	m := &media{
-		c: c, began: time.Now(), offers: newQueue[*wire.Offer](queuedOffers), locals: map[wire.Source]*LocalTrack{}, slots: map[string]*slot{},
+		c: c, perc: perc, began: time.Now(), offers: newQueue[*wire.Offer](queuedOffers), locals: map[wire.Source]*LocalTrack{}, slots: map[string]*slot{},
 		bound: map[string]*binding{}, gaps: make(chan struct{}, 1), checking: make(chan struct{}), dataOver: make(chan struct{}), changed: make(chan struct{}),
 	}
 	engine := &webrtc.MediaEngine{}
@@ -64,6 +66,9 @@ func newMedia(c *Client) (*media, error) {
 	registry := &interceptor.Registry{}
 	if err := intercept(registry, pionLog{c.log}, !c.cfg.NoFeedback); err != nil {
 		return nil, fmt.Errorf("client: interceptors: %w", err)
+	}
+	if perc != nil {
+		registry.Add(&percInterceptor{session: perc})
 	}
 	s, err := m.settings()
 	if err != nil {
@@ -112,6 +117,9 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 	profiles := m.c.cfg.Profiles
 	if len(profiles) == 0 {
 		profiles = []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80}
+	}
+	if m.perc != nil {
+		profiles = []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM} // the outer layer of RFC 8723
 	}
 	s.SetSRTPProtectionProfiles(profiles...)
 	if conn := m.c.cfg.Conn; conn != nil {
@@ -216,6 +224,9 @@ func (m *media) add(p Publication) (*LocalTrack, error) {
 	}
 	if m.locals[p.Source] != nil {
 		return nil, fmt.Errorf("client: %s is already published", p.Source)
+	}
+	if m.perc != nil {
+		t.frames.overhead = inner.MaxOverhead
 	}
 	m.locals[p.Source] = t
 	return t, nil
@@ -345,7 +356,7 @@ func (m *media) attach(o *wire.Offer) error {
 	return nil
 }
 
-// receive takes a slot in use: pion calls it once for each.
+// receive takes a slot in use: pion calls it once for each SSRC.
 func (m *media) receive(track *webrtc.TrackRemote, receiver *webrtc.RTPReceiver) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -353,7 +364,7 @@ func (m *media) receive(track *webrtc.TrackRemote, receiver *webrtc.RTPReceiver)
 		return
 	}
 	s := m.slot(receiver.RTPTransceiver().Mid())
-	s.ssrc.Store(uint32(track.SSRC()))
+	s.assignSSRC(uint32(track.SSRC()))
 	m.goes(func() { s.read(track) })
 	m.goes(func() { // interceptors see RTCP when it is read
 		b := make([]byte, receiveMTU)
@@ -396,7 +407,7 @@ func (c *Client) WriteRTCP(packets ...rtcp.Packet) error {
 }
 
 // Slots returns the SSRC of each m-section in which the server may send, keyed by MID. A slot's
-// SSRC never changes, but slots may be added later.
+// SSRC changes only in PERC meetings. Slots may be added later.
 func (c *Client) Slots() map[string]uint32 {
 	c.media.mu.Lock()
 	defer c.media.mu.Unlock()

@@ -78,6 +78,15 @@ type slot struct {
 
 	reception irtcp.Reception
 	nack      *irtcp.NACKGenerator // nil where nothing is asked for again
+	perc      percSlot
+}
+
+// assignSSRC starts the reception of an SSRC. In a PERC meeting, it may replace an earlier one.
+func (s *slot) assignSSRC(ssrc uint32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ssrc.Store(ssrc)
+	s.reception, s.nack, s.early, s.perc = irtcp.Reception{}, nil, nil, percSlot{}
 }
 
 // bind follows a change of what plays.
@@ -123,6 +132,9 @@ func (s *slot) end() {
 func (s *slot) take(p Packet, clockRate uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if p.SSRC != s.ssrc.Load() {
+		return
+	}
 	now := s.m.now()
 	var ext int64
 	var status irtcp.Status
@@ -144,6 +156,7 @@ func (s *slot) take(p Packet, clockRate uint32) {
 		}
 	}
 	switch {
+	case s.m.perc != nil && !s.perc.unprotect(s.m.perc, p.Packet):
 	case s.stream != nil:
 		s.stream.packets.put(p)
 	case len(s.early) < earlyPackets:
@@ -167,6 +180,9 @@ func (s *slot) read(track *webrtc.TrackRemote) {
 		if err == nil {
 			errs = 0
 			s.take(p, track.Codec().ClockRate)
+			if s.m.perc != nil && track.Kind() == webrtc.RTPCodecTypeVideo {
+				s.recoverVideo()
+			}
 			continue
 		}
 		if errs++; errs > hopeless || errors.Is(err, io.EOF) {

@@ -53,6 +53,9 @@ type JoinOptions struct {
 	Label       string // what recordings call the participant; the node itself makes no use of it
 	Publish     []Publish
 	Data        bool // wants data channels, if the node has them: the first offer has a section for them
+	// PassThrough joins a conference of double-encrypted media (RFC 8723), which keeps its SSRCs and timestamps. All endpoints
+	// of a conference must agree. Such a conference has no simulcast and cannot be exported.
+	PassThrough bool
 }
 
 // Publish asks for a new publication.

@@ -68,6 +68,8 @@ type conference struct {
 
 	data *data.Room
 
+	passThrough bool // see passthrough.go
+
 	recording  *record.Recording // nil: nobody records
 	recordedBy string            // who began the last one
 
@@ -159,7 +161,7 @@ type publication struct {
 }
 
 func (c *conference) join(opts JoinOptions) (*endpoint, error) {
-	e, err := c.admit(opts.Participant, opts.Label, func(e *endpoint) error { return e.begin(opts) })
+	e, err := c.admit(opts.Participant, opts.Label, opts.PassThrough, func(e *endpoint) error { return e.begin(opts) })
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +171,7 @@ func (c *conference) join(opts JoinOptions) (*endpoint, error) {
 }
 
 // admit takes a new endpoint in, which begin opens.
-func (c *conference) admit(id ParticipantID, label string, begin func(e *endpoint) error) (*endpoint, error) {
+func (c *conference) admit(id ParticipantID, label string, passThrough bool, begin func(e *endpoint) error) (*endpoint, error) {
 	if c.away {
 		return nil, ErrAway
 	}
@@ -178,6 +180,9 @@ func (c *conference) admit(id ParticipantID, label string, begin func(e *endpoin
 	}
 	if len(c.endpoints) >= c.node.cfg.MaxEndpoints {
 		return nil, ErrTooMany
+	}
+	if err := checkPassThrough(c, passThrough); err != nil {
+		return nil, err
 	}
 	c.speakerN++
 	e := &endpoint{

@@ -281,7 +281,7 @@ type section struct {
 	pub    *publication // receiving; nil: inactive
 	data   bool         // for data channels; it has no kind
 	agreed bool         // the client has answered it
-	later  bool         // receiving: pub came after the outstanding offer, whose answer does not speak of it
+	later  bool         // receiving: pub came after the outstanding offer, whose answer does not speak of it; a slot: its SSRC did
 
 	slot   bool // sending
 	pair   int  // one slot of sound and one of pictures have the same, and are of one MediaStream
@@ -289,7 +289,8 @@ type section struct {
 	rests  bool               // nothing is sent: who is shown does not speak
 	restN  uint64             // grows with each time
 	codecs []forward.CodecMap // that the client takes in the slot
-	ssrc   uint32
+	ssrc   uint32             // also of a receiving section in a pass-through conference: its last publication's
+	origin *section           // pass-through: the publisher's section whose SSRC the slot has
 	rtx    uint32
 	fec    uint32
 	leg    *forward.Leg // the shard's, made there
@@ -303,7 +304,12 @@ func (e *endpoint) begin(opts JoinOptions) error {
 			return err
 		}
 	}
-	legs := append(e.newSlots(Audio, slotPool), e.newSlots(Video, slotPool)...)
+	var legs newLegs
+	if opts.PassThrough {
+		legs = e.newSlots(Audio, 1) // an offer needs an m-section; see dedicatedSlot for the others
+	} else {
+		legs = append(e.newSlots(Audio, slotPool), e.newSlots(Video, slotPool)...)
+	}
 	err := e.open(token(10), func(int64) error {
 		legs.open(e)
 		return nil
@@ -353,6 +359,11 @@ func (e *endpoint) close() {
 	}
 	e.closed = true
 	e.closeData()
+	for _, s := range e.sections {
+		if !s.slot {
+			s.ssrc = 0 // retires a pass-through SSRC
+		}
+	}
 	e.conf.remove(e)
 	e.own = nil
 	for _, s := range e.sections {
@@ -387,6 +398,12 @@ func (e *endpoint) publish(p Publish) (TrackID, error) {
 	}
 	if len(e.own) >= maxPublications {
 		return "", ErrTooMany
+	}
+	if e.conf.passThrough {
+		if p.Simulcast {
+			return "", fmt.Errorf("%w: a PERC meeting has no simulcast", ErrUnsupportedCodec)
+		}
+		p.Encrypted = true
 	}
 	codecs, err := publishCodecs(&p)
 	if err != nil {
@@ -530,6 +547,9 @@ func (e *endpoint) suits(s *section, p *publication) int {
 // freeSlot finds the best slot for p. more says that more slots would help: all that the client takes are in use. They do not where it
 // takes none, or where one is free and does not take p's codec.
 func (e *endpoint) freeSlot(p *publication) (fits *section, more bool) {
+	if e.conf.passThrough {
+		return dedicatedSlot(e, p), false
+	}
 	refused, usable, free, best := false, false, false, -1
 	for _, s := range e.sections {
 		if !s.slot || s.kind != p.source.Kind() || !s.agreed {

@@ -196,6 +196,9 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 	if conf.away && mode == Copy { // its lease is not this node's to give
 		return Handover{}, ErrAway
 	}
+	if conf.passThrough {
+		return Handover{}, fmt.Errorf("%w: a pass-through conference cannot be exported", ErrConflict)
+	}
 	st, err := conf.state(mode)
 	if err != nil {
 		return Handover{}, err

@@ -94,6 +94,7 @@ func (e *endpoint) answer(number int, a Answer) error {
 	}
 	slots := make(map[*section][]forward.CodecMap)
 	var tracks []forward.TrackConfig
+	claims := make(map[*section][]uint32) // SSRCs of new pass-through publications
 	for i, sec := range e.sections[:e.offered] {
 		as := &a.Sections[i]
 		if sec.data {
@@ -103,7 +104,9 @@ func (e *endpoint) answer(number int, a Answer) error {
 			continue
 		}
 		if sec.slot {
-			slots[sec] = codecMaps(as, videoCodecs, audioCodecs)
+			if !sec.later {
+				slots[sec] = codecMaps(as, videoCodecs, audioCodecs)
+			}
 			continue
 		}
 		if sec.pub == nil || sec.agreed || sec.later {
@@ -111,7 +114,13 @@ func (e *endpoint) answer(number int, a Answer) error {
 		}
 		if codecs := codecMaps(as, sec.pub.codecs); as.Direction == SendOnly && len(codecs) > 0 {
 			tracks = append(tracks, e.track(sec, as, codecs))
+			if e.conf.passThrough {
+				claims[sec] = as.SSRCs
+			}
 		} // else it is not sent, for now: the publication waits for the client's next answer
+	}
+	if err := checkPublishedSSRCs(e.conf, claims); err != nil {
+		return err
 	}
 	err = e.shard.call(func(now int64) error {
 		if err := e.sess.SetRemote(remote, now); err != nil { // always: after Restart the same credentials are news, too
@@ -131,6 +140,9 @@ func (e *endpoint) answer(number int, a Answer) error {
 	}
 	e.remote = remote
 	e.outstanding = false
+	for s, ssrcs := range claims {
+		s.ssrc, e.ssrcs[ssrcs[0]] = ssrcs[0], true
+	}
 
 	more := false
 	for s, codecs := range slots {
@@ -168,7 +180,7 @@ func (e *endpoint) check(a *Answer) error {
 func (e *endpoint) track(sec *section, as *AnswerSection, codecs []forward.CodecMap) forward.TrackConfig {
 	p := sec.pub
 	cfg := forward.TrackConfig{
-		MID: sec.mid, Kind: sec.kind, Codecs: codecs, RTX: as.RTXSSRC, Muted: p.muted, User: p,
+		MID: sec.mid, Kind: sec.kind, Codecs: codecs, RTX: as.RTXSSRC, Muted: p.muted, User: p, PassThrough: e.conf.passThrough,
 	}
 	if p.simulcast && len(as.RIDs) > 0 {
 		for _, rid := range simulcastRIDs { // our order, lowest first, whatever the answer's

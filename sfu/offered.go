@@ -50,7 +50,7 @@ func (c *Conference) JoinOffered(ctx context.Context, o OfferedJoin) (*Endpoint,
 	}
 	defer conf.leave()
 	a := newAnswering(&o)
-	e, err := conf.admit(o.Participant, o.Label, a.begin)
+	e, err := conf.admit(o.Participant, o.Label, false, a.begin)
 	if err != nil {
 		return nil, nil, err
 	}

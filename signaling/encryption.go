@@ -26,6 +26,8 @@ type roomEncryption struct {
 	capable map[string]*Session // those that support end-to-end encryption, by participant
 	timer   *time.Timer         // for the group's deadline; nil if it has none
 	changed chan struct{}       // closed at the group's next change; nil if nothing waits for it
+
+	percResource string // named by the last session that joined; see percMeeting
 }
 
 // Send implements group.Outbox.
@@ -83,6 +85,9 @@ func (e *roomEncryption) setConnected(sess *Session, connected bool) {
 }
 
 func (e *roomEncryption) addCause(key string, c wire.FallbackCause) *wire.Error {
+	if e.percMeeting() != "" {
+		return refusePERCMeeting()
+	}
 	defer e.schedule()
 	return e.group.AddCause(key, c, time.Now())
 }
@@ -138,7 +143,7 @@ func (e *roomEncryption) setRecording(active bool) {
 	switch {
 	case e.group == nil:
 	case active:
-		// Refused only under the policy required, where the recorder gets ciphertext.
+		// Refused only under the policy required and in a PERC meeting, where the recorder gets ciphertext.
 		_ = e.addCause(recordingCause, wire.FallbackCause{Kind: wire.FallbackRecording})
 	default:
 		e.group.RemoveCause(recordingCause, time.Now())

@@ -308,7 +308,10 @@ func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wir
 	}
 	defer func() { <-e.updating }()
 	r.mu.Lock()
-	refusal := e.group.ReservePolicy(group.Policy(p))
+	refusal := refuse(wire.Conflict, "the encryption policy cannot change during a PERC meeting", "end the meeting first")
+	if e.percMeeting() == "" {
+		refusal = e.group.ReservePolicy(group.Policy(p))
+	}
 	r.mu.Unlock()
 	if refusal != nil {
 		return refusal

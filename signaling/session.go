@@ -84,6 +84,9 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if r.Version != wire.Version {
 		return wrongVersion()
 	}
+	if r.PERC != "" && r.E2EE != 0 {
+		return refuse(wire.BadRequest, "fields perc and e2ee exclude each other", "")
+	}
 	name, refusal := properName(r.Name)
 	if refusal != nil {
 		return refusal
@@ -110,21 +113,21 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	terms.e2ee = r.E2EE == wire.E2EEVersion
 	cause := wire.FallbackClient
-	if terms.e2ee {
+	if terms.e2ee || r.PERC != "" {
 		cause = ""
 	}
-	if refusal := sess.reserve(cause); refusal != nil {
+	if refusal := sess.reserve(cause, r.PERC); refusal != nil {
 		s.exit(room)
 		return refusal
 	}
-	if !terms.e2ee {
+	if cause != "" {
 		room.encryption.awaitPlaintext(ctx)
 	}
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
 	}
 	endpoint, err := s.cfg.Media.Join(ctx, room.id, sfu.JoinOptions{
-		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "",
+		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "", PassThrough: r.PERC != "",
 	})
 	if err != nil {
 		sess.end(ending{})
@@ -210,10 +213,13 @@ func wrongVersion() *wire.Error {
 
 // reserve counts the session as a member of the room while the SFU is asked. A session that needs
 // plaintext names the kind of fallback that it causes.
-func (sess *Session) reserve(cause wire.FallbackKind) *wire.Error {
+func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire.Error {
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if refusal := r.encryption.checkPERC(percResource, sess.principal.Role); refusal != nil {
+		return refusal
+	}
 	if cause != "" { // first, so that no client waits in the lobby only to be refused
 		if refusal := r.encryption.group.CheckCause(cause); refusal != nil {
 			return refusal
@@ -227,7 +233,7 @@ func (sess *Session) reserve(cause wire.FallbackKind) *wire.Error {
 			Code: wire.RoomFull, Message: "the room is full", Hint: "try again after a participant has left", RetryAfterMs: 10000,
 		}
 	}
-	r.members[sess.participant] = sess
+	r.members[sess.participant], r.encryption.percResource = sess, percResource
 	if cause != "" {
 		return r.encryption.addCause(string(sess.participant), wire.FallbackCause{Kind: cause, Name: sess.name})
 	}
@@ -250,7 +256,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		ResumeWindowMs: int(sess.svc.cfg.ResumeWindow / time.Millisecond), HeartbeatMs: int(sess.svc.cfg.Heartbeat / time.Millisecond),
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
-		Encryption: r.encryption.group.State(),
+		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "",
 	}
 	if t.e2ee {
 		r.encryption.join(sess)

@@ -137,7 +137,7 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, refusal
 	}
 	sess := newDirectSession(room, p, name, &r)
-	if refusal := sess.reserve(wire.FallbackWHIP); refusal != nil {
+	if refusal := sess.reserve(wire.FallbackWHIP, ""); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
 	}

@@ -123,7 +123,7 @@ func (l *Layer) unfinished(now int64) bool {
 
 // prepare readies what is pending for all legs.
 func (l *Layer) prepare() {
-	if l.track.kind == rtp.KindVideo {
+	if l.track.kind == rtp.KindVideo && !l.track.passThrough {
 		l.peer.router.Counters.Evened += even(l.pending)
 	}
 	l.size = 0

@@ -247,6 +247,9 @@ func (l *Leg) choose(from *Layer, p *packet, now int64) (layer.Verdict, layer.St
 	if l.num.layer != nil && l.num.layer.index == from.index && !l.shows(from) {
 		l.restart(now) // the layer has another stream
 	}
+	if p.passThrough {
+		return choosePassThrough(l, from, now), layer.Stamp{}
+	}
 	v, stamp := l.sel.Select(from.index, &p.info)
 	if v != layer.Drop {
 		return v, stamp
@@ -288,6 +291,9 @@ func (l *Leg) start(from *Layer, p *packet, stamp layer.Stamp, now int64) {
 		}
 		ts += uint32(gap)
 	}
+	if p.passThrough {
+		ts = p.h.Timestamp
+	}
 	l.clock, l.waiting = clock, 0
 	if p.info.Key {
 		l.keyed = l.num.highest + 1
@@ -312,6 +318,10 @@ func (l *Leg) send(p *packet, stamp layer.Stamp, now int64) {
 	ts += p.h.Timestamp
 	if inOrder {
 		l.lastTS, l.lastAt = ts, now
+	}
+	if p.passThrough {
+		r.payload = appendPassThrough(r.payload[:0], p, m.PayloadType, number)
+		payload = r.payload
 	}
 	hdr := l.peer.sess.ReserveRTP(maxHeader + len(payload))[:0]
 	hdr = l.appendHeader(hdr, p, m.PayloadType, l.ssrc, uint16(number), ts, stamp, now)
@@ -450,18 +460,23 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool 
 		return false
 	}
 	p := newPacket(buf, &h, number, codec, &sp.layer.peer.ext)
-	p.info = sp.layer.parser.Peek(codec, p.dependency, p.content(), h.Marker)
+	b := buf.Bytes()[h.HeaderLen-rtp.OSNLen:]
+	if sp.layer.track.passThrough {
+		p.info = opaqueInfo(&h)
+		r.payload = appendPassThrough(append(r.payload[:0], b[:rtp.OSNLen]...), &p, m.PayloadType, number)
+		b = r.payload
+	} else {
+		p.info = sp.layer.parser.Peek(codec, p.dependency, p.content(), h.Marker)
+	}
 	l.repairSeq++
-	size := maxHeader + rtp.OSNLen + len(p.payload())
-	hdr := l.peer.sess.ReserveRTP(size)[:0]
+	hdr := l.peer.sess.ReserveRTP(maxHeader + len(b))[:0]
 	hdr = l.appendHeader(hdr, &p, m.RTX, l.rtx, uint16(l.repairSeq), h.Timestamp+sp.ts, sp.stamp, now)
 
 	// The original sequence number stands in front of the payload. It is put over the last two bytes of the stored header, which
 	// are put back afterwards: the payload is sealed from where it lies.
-	payload := p.payload()
+	payload := b[rtp.OSNLen:]
 	patch := sp.stamp.Patch(&p.info, payload)
 	patch.Apply(payload)
-	b := buf.Bytes()[h.HeaderLen-rtp.OSNLen:]
 	keep := [rtp.OSNLen]byte{b[0], b[1]}
 	b[0], b[1] = byte(number>>8), byte(number)
 	err := l.peer.sess.SendRTP(l.repair, uint64(l.repairSeq), hdr, b)

@@ -30,6 +30,7 @@ func NewMirror(origin *Track, here *Router, down, up *Link, muted bool) *Mirror 
 	p := &Peer{router: here, mirror: m, timer: -1}
 	m.track = p.NewTrack(TrackConfig{
 		MID: origin.up.mid, Kind: origin.kind, Codecs: origin.up.codecs, RIDs: origin.up.rids, Muted: muted, User: origin.User,
+		PassThrough: origin.passThrough,
 	})
 	m.track.setCodec(origin.Codec())
 	return m

@@ -37,6 +37,7 @@ type packet struct {
 	buf         *pktbuf.Buf
 	h           rtp.Header
 	codec       rtp.Codec
+	passThrough bool       // of a pass-through track
 	ext         int64      // extended sequence number of the publisher
 	opusAt      uint16     // RED: where in the payload the sound itself begins; 0: it cannot be seen
 	opusType    uint8      // … and its payload type

@@ -89,6 +89,7 @@ type Counters struct {
 	Padding           uint64 `metric:"padding_total" help:"Padding-only packets received on retransmission streams."`
 	UnknownSSRC       uint64 `metric:"unknown_ssrc_total" help:"Packets with an SSRC that belongs to no publication."`
 	UnknownPayload    uint64 `metric:"unknown_payload_total" help:"Packets with a payload type that was not negotiated."`
+	PERCInvalid       uint64 `metric:"perc_invalid_total" help:"Packets of PERC tracks dropped for a malformed OHB or EKT tag, padding, CSRCs or an undeclared SSRC."`
 	Mirrored          uint64 `metric:"mirrored_total" help:"Packets received from another shard."`
 	MirrorNoBuffer    uint64 `metric:"mirror_no_buffer_total" help:"Packets from another shard dropped because no buffer was free."`
 	Muted             uint64 `metric:"muted_total" help:"Packets of muted tracks, which are not forwarded."`
@@ -128,6 +129,7 @@ type Router struct {
 
 	scratch    []byte // RTCP is built here
 	dependency []byte // and a dependency descriptor here
+	payload    []byte // and the payload of a pass-through packet here
 
 	// What layers are shared out by, a leg each; used by one peer at a time.
 	streams []bwe.Stream
@@ -200,8 +202,12 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 	}
 	t := l.track
 	codec, ok := t.up.codec(h.PayloadType)
-	if !ok {
-		r.Counters.UnknownPayload++
+	if !ok || t.passThrough && !validPassThrough(t, b.Bytes(), h) {
+		if ok {
+			r.Counters.PERCInvalid++
+		} else {
+			r.Counters.UnknownPayload++
+		}
 		if l.nack != nil {
 			l.nack.Received(ext, now) // it is not missing
 		}
@@ -263,7 +269,9 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 		l.peer.router.Counters.Redundant++
 		pkt.unpack(&l.track.up)
 	}
-	if l.track.kind == rtp.KindVideo {
+	if l.track.passThrough {
+		pkt.passThrough, pkt.info = true, opaqueInfo(h)
+	} else if l.track.kind == rtp.KindVideo {
 		pkt.info = l.parser.Parse(codec, pkt.dependency, pkt.content(), h.Marker)
 		if pkt.info.Key {
 			l.measure(now)

@@ -25,6 +25,8 @@ type TrackConfig struct {
 	SSRCs  []uint32 // streams named in the answer, in the order of RIDs
 	RTX    uint32   // retransmission stream of SSRCs[0] named in the answer; 0: none
 	Muted  bool
+	// PassThrough marks a double-encrypted track (RFC 8723). It has exactly one SSRC, and its legs must have the same.
+	PassThrough bool
 	// Speaker hears the track's audio levels, nil if nobody does; SpeakerID is what it knows the publisher by.
 	Speaker   Speakers
 	SpeakerID uint64
@@ -49,6 +51,8 @@ type Track struct {
 	known atomic.Uint32 // codec, for those on other threads
 	muted bool
 	live  bool
+
+	passThrough bool // see passthrough.go
 
 	layers  []*Layer // lowest resolution first
 	legs    []*Leg
@@ -95,6 +99,7 @@ func (u *uplink) repairOf(pt uint8) (uint8, bool) {
 func (p *Peer) NewTrack(cfg TrackConfig) *Track {
 	n := max(1, min(len(cfg.RIDs), MaxLayers))
 	t := &Track{User: cfg.User, peer: p, kind: cfg.Kind, muted: cfg.Muted, speaker: cfg.Speaker, speakerID: cfg.SpeakerID}
+	t.passThrough = cfg.PassThrough
 	t.up = uplink{mid: cfg.MID, codecs: cfg.Codecs, rids: cfg.RIDs, ssrcs: cfg.SSRCs, rtx: cfg.RTX}
 	if len(cfg.Codecs) > 0 {
 		t.setCodec(cfg.Codecs[0].Codec)
@@ -433,6 +438,9 @@ func (l *Layer) sendPLI(now int64) bool {
 	// Requests that were not made are spare, a few: many who come at the same moment need not wait for each other.
 	l.keySpare = min(l.keySpare+int((now-l.keyAt)/keyInterval)-1, keySpares)
 	l.keyAt, l.keyDue = now, now+keyInterval
+	if l.track.passThrough {
+		l.keyWanted = false // the key frame will not be visible; a subscriber that misses it asks again
+	}
 	if l.peer.mirror == nil {
 		r.Counters.KeyRequestsOut++
 	}

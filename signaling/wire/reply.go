@@ -42,6 +42,8 @@ type JoinOK struct {
 	Knocks []Knocker `json:"knocks"`
 	// State of end-to-end encryption.
 	Encryption EncryptionState `json:"encryption"`
+	// Whether this is a PERC meeting. It then has no MLS group.
+	PERC bool `json:"perc,omitempty"`
 }
 
 // ResumeOK confirms a resume. All events after the request's lastSeq follow.

@@ -62,6 +62,10 @@ export interface JoinRequest {
    * encryption or refuses the client.
    */
   e2ee?: number;
+  /**
+   * URI of the KMS resource that keys a PERC meeting (RFC 8723), for native clients. Excludes e2ee. At most 400 bytes.
+   */
+  perc?: string;
 }
 
 /** Publication is one track that a client wants to send. */
@@ -519,6 +523,8 @@ export interface JoinOK {
   knocks: Knocker[];
   /** State of end-to-end encryption. */
   encryption: EncryptionState;
+  /** Whether this is a PERC meeting. It then has no MLS group. */
+  perc?: boolean;
 }
 
 /** Role determines a participant's permissions. */

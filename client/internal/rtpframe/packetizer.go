@@ -17,10 +17,10 @@ type Packetizer struct {
 }
 
 // NewPacketizer returns a Packetizer with a random first sequence number and timestamp. The packets
-// have no SSRC or payload type.
-func NewPacketizer(payloader rtp.Payloader, clockRate uint32) *Packetizer {
+// have no SSRC or payload type, and leave room for overhead bytes more.
+func NewPacketizer(payloader rtp.Payloader, clockRate uint32, overhead uint16) *Packetizer {
 	_, vp9 := payloader.(*codecs.VP9Payloader)
-	return &Packetizer{rtp.NewPacketizer(mtu, 0, 0, payloader, rtp.NewRandomSequencer(), clockRate), vp9}
+	return &Packetizer{rtp.NewPacketizer(mtu-overhead, 0, 0, payloader, rtp.NewRandomSequencer(), clockRate), vp9}
 }
 
 // Packetize returns the packets of sent, which is the frame plain or its encryption, and advances
