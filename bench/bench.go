@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/sotto-edge/sotto/bench/e2ee"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
 	"github.com/sotto-edge/sotto/bench/kms"
 	"github.com/sotto-edge/sotto/bench/sfu"
@@ -25,6 +26,7 @@ type Commands struct {
 	SFU  sfu.Command  `cmd:"" name:"sfu" help:"Benchmark media forwarding to many receivers: CPU per packet, loss, latency, memory and join time."`
 	KMS  kms.Command  `cmd:"" name:"kms" help:"Benchmark KMS sessions, key creation and key reads: throughput, latency and CPU."`
 	TURN turn.Command `cmd:"" name:"turn" help:"Benchmark the TURN relay: CPU per packet, loss, latency, memory per allocation and allocation rate."`
+	E2EE e2ee.Command `cmd:"" name:"e2ee" help:"Benchmark end-to-end encryption: bytes per frame, server CPU and memory, join time and rekey time."`
 }
 
 // Names prints the names of the benches, one a line.

@@ -68,31 +68,7 @@ func (r *receiver) measure(on bool) {
 
 func (r *receiver) state() sink.State { return r.seat.Receiving().State() }
 
-// Intervals of what receivers tell the server.
-const (
-	feedbackRound = 10 // a receiver is due every tenth tick
-	feedbackTick  = 10 * time.Millisecond
-	reportEvery   = int(time.Second / feedbackTick)
-)
-
-// talk sends the RTCP of all receivers, in turn: arrivals ten times a second, as browsers do, a report each second, and requests for
-// lost packets at once.
-func talk(ctx context.Context, receivers func() []*receiver) {
-	tick := time.NewTicker(feedbackTick)
-	defer tick.Stop()
-	buffer := make([]byte, 0, 4096)
-	for n := 0; ; n++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		now := time.Now().UnixNano()
-		for i, r := range receivers() {
-			b := r.seat.Receiving().AppendRTCP(buffer[:0], now, i%feedbackRound == n%feedbackRound, i%reportEvery == n%reportEvery)
-			if len(b) > 0 {
-				_ = r.seat.WriteRTCP(b) // not connected yet, or not any more
-			}
-		}
-	}
+// sendFeedback sends the receivers' RTCP until the context ends.
+func sendFeedback(ctx context.Context, receivers func() []*receiver) {
+	target.SendFeedback(ctx, receivers, func(r *receiver) target.Seat { return r.seat })
 }

@@ -87,7 +87,7 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	if err != nil {
 		return nil, err
 	}
-	r.work.Go(func() { talk(working, r.present) })
+	r.work.Go(func() { sendFeedback(working, r.present) })
 	profiled := s.profile != ""
 	ofJoins := profiled && l.over > 0 // they are what a storm is about
 	if err := r.profiling(ofJoins, func() error { return r.receive(ctx, result) }); err != nil {

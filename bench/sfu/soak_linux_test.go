@@ -77,7 +77,7 @@ func (x *turmoil) visit(ctx context.Context, r *rand.Rand) error {
 		}
 	}
 	_, _ = s.Receive(joining)
-	talk(staying, func() []*receiver { return []*receiver{v} })
+	sendFeedback(staying, func() []*receiver { return []*receiver{v} })
 	work.Wait()
 	x.visits.Add(1)
 	return s.Close()
@@ -223,7 +223,7 @@ func TestSoakMedia(t *testing.T) {
 	if err := x.publish(t.Context(), working); err != nil {
 		t.Fatal(err)
 	}
-	x.work.Go(func() { talk(working, x.present) })
+	x.work.Go(func() { sendFeedback(working, x.present) })
 	result := newResult(l, target.Sotto)
 	if err := x.receive(t.Context(), result); err != nil {
 		t.Fatal(err)

@@ -96,6 +96,15 @@ func Client(s Seat) *client.Client {
 	return nil
 }
 
+// ClientConfig returns the configuration with which a client joins a room of Sotto on its own
+// sockets. It is empty for another server's room.
+func ClientConfig(r Room) client.Config {
+	if own, ok := r.(*sottoRoom); ok {
+		return client.Config{URL: own.at.url, Room: own.meeting.Room, TLS: own.at.tls}
+	}
+	return client.Config{}
+}
+
 // Metrics reads what Sotto says of itself, by the names of its metrics without labels; nil: it is another server.
 func Metrics(ctx context.Context, s Server) (map[string]float64, error) {
 	if own, ok := s.(*sotto); ok {
@@ -155,7 +164,7 @@ func (r *sottoRoom) Join(ctx context.Context, cfg SeatConfig) (Seat, error) {
 	}
 	own := client.Config{
 		URL: r.at.url, Room: r.meeting.Room, Name: cfg.Name, TLS: r.at.tls, Conn: k, NoFeedback: true,
-		Profiles: []dtls.SRTPProtectionProfile{cfg.Profile},
+		Profiles: []dtls.SRTPProtectionProfile{cfg.Profile}, E2EE: cfg.E2EE,
 	}
 	if cfg.Turns != nil {
 		own.Dial = cfg.Turns.Dial

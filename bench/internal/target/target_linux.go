@@ -18,6 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
+	"github.com/sotto-edge/sotto/client"
 )
 
 // Names of the servers.
@@ -68,6 +69,7 @@ type SeatConfig struct {
 	Open    func() (*sink.Sink, error) // makes a socket
 	Opened  func(Packet)               // is handed each packet that was decrypted, by several goroutines
 	Turns   *sink.Turns                // counts the join, if not nil
+	E2EE    client.E2EELevel           // only Sotto supports it
 }
 
 // Media is what a seat publishes.

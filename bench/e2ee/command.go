@@ -1,0 +1,72 @@
+// Package e2ee benchmarks end-to-end encryption: its cost per frame, its cost to the node, and the
+// time that a join and a rekey take. docs/performance.md describes the method.
+//
+// Each measurement has a fresh server process, whose CPU time and memory are read from /proc. The
+// members are Go clients. Nothing is left running when Run returns.
+package e2ee
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/sotto-edge/sotto/bench/internal/report"
+	"github.com/sotto-edge/sotto/bench/internal/terminal"
+)
+
+// Command is `sotto bench e2ee`.
+type Command struct {
+	Duration     time.Duration `default:"20s" placeholder:"D" help:"Time for which the server's CPU is measured in each of the two meetings (default: 20s)."`
+	Participants int           `default:"10" help:"Size of the meeting in which CPU and joins are measured."`
+	Members      int           `default:"100" help:"Size of the group in which rekeys and memory are measured."`
+	Rounds       int           `default:"20" help:"Number of joins, and of rekeys."`
+	JSON         bool          `help:"Print one JSON object instead of the table."`
+	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
+
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+}
+
+const (
+	maxParticipants = 16
+	maxMembers      = 500
+)
+
+// Validate checks the flags.
+func (c *Command) Validate() error {
+	switch {
+	case c.Duration < 100*time.Millisecond:
+		return errors.New("-duration must be at least 100ms")
+	case c.Participants < 2 || c.Participants > maxParticipants:
+		return fmt.Errorf("-participants must be between 2 and %d", maxParticipants)
+	case c.Members < 2 || c.Members > maxMembers:
+		return fmt.Errorf("-members must be between 2 and %d", maxMembers)
+	case c.Rounds < 1:
+		return errors.New("-rounds must be at least 1")
+	}
+	return nil
+}
+
+// Run measures and prints the result.
+func (c *Command) Run(t terminal.Terminal) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	self, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("bench: find this program: %w", err)
+	}
+	c.Server = cmp.Or(c.Server, self)
+	r, err := measure(ctx, c, func(name string) {
+		if !c.JSON {
+			fmt.Fprintln(t.Err, "measuring", name)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return report.Give(t.Out, r, c.JSON, c.Report)
+}

@@ -1,0 +1,12 @@
+//go:build !linux
+
+package e2ee
+
+import (
+	"context"
+	"errors"
+)
+
+func measure(context.Context, *Command, func(string)) (*result, error) {
+	return nil, errors.New("bench: e2ee is measured on Linux only")
+}
