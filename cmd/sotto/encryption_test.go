@@ -95,7 +95,10 @@ func TestOrganizationMinimumEncryption(t *testing.T) {
 	var earlier, later wire.Meeting
 	l.until(t, func() bool { earlier = create("{}"); return earlier.Room != "" })
 	l.wantCtl(t, 0, "minimum encryption  required", "policy", "set", "--minimum-encryption", "required")
-	l.until(t, func() bool { later = create(`{"encryption":"off"}`); return strings.HasSuffix(later.URL, "#e2ee=required") })
+	l.until(t, func() bool {
+		later = create(`{"encryption":"off"}`)
+		return strings.HasSuffix(later.URL, "#e2ee=required")
+	})
 
 	join := func(room, hostToken string) *websocket.Conn {
 		var token wire.TokenReply
