@@ -441,9 +441,18 @@ func (c *Client) Remove(ctx context.Context, participant string) error {
 }
 
 // StartRecording starts recording the meeting on the server. All participants receive a
-// wire.Recording event. It requires the host role.
-func (c *Client) StartRecording(ctx context.Context) error {
-	_, err := request[*wire.RecordStartOK](ctx, c, &wire.RecordStart{})
+// wire.Recording event. It requires the host role. With end-to-end encryption, the call also
+// consents to giving the keys to the server's recording connector, and may return before that event.
+func (c *Client) StartRecording(ctx context.Context) (err error) {
+	if c.encryption != nil {
+		c.encryption.session.AllowConnector(true)
+		defer func() {
+			if err != nil {
+				c.encryption.session.AllowConnector(false)
+			}
+		}()
+	}
+	_, err = request[*wire.RecordStartOK](ctx, c, &wire.RecordStart{})
 	return err
 }
 

@@ -75,6 +75,9 @@ type GroupMember struct {
 	Participant string
 	// Name is the participant's name at the time of joining.
 	Name string
+	// Connector is the kind of service, such as "recorder", if the member is one. AdmittedBy is then
+	// the participant ID of the host whose client added it.
+	Connector, AdmittedBy string
 }
 
 // AlarmReason is the kind of evidence in an Alarm.
@@ -89,6 +92,7 @@ const (
 	AlarmMessage       AlarmReason = "message"       // a chat message or caption is forged or altered
 	AlarmHidden        AlarmReason = "hidden"        // the group has, or was to get, a member outside the roster
 	AlarmImpostor      AlarmReason = "impostor"      // a known participant appears with another signature key
+	AlarmConnector     AlarmReason = "connector"     // a connector was to get, or got, the keys without its host's consent
 	AlarmRollback      AlarmReason = "rollback"      // the server orders an earlier epoch
 	AlarmDowngrade     AlarmReason = "downgrade"     // the server offers less than the meeting requires
 	AlarmHandshake     AlarmReason = "handshake"     // a commit or Welcome is invalid
@@ -289,7 +293,7 @@ func convertStatus(s e2ee.Status) EncryptionStatus {
 		}
 	}
 	for _, m := range s.Members {
-		status.Members = append(status.Members, GroupMember{Participant: m.Participant, Name: m.Name})
+		status.Members = append(status.Members, GroupMember{Participant: m.Participant, Name: m.Name, Connector: m.Connector, AdmittedBy: m.AdmittedBy})
 	}
 	return status
 }

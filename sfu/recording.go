@@ -12,7 +12,8 @@ import (
 
 // RecordOptions say how a conference is recorded.
 type RecordOptions struct {
-	By string // who asked for it, for the manifest
+	By        string // who asked for it, for the manifest
+	Encrypted bool   // every track is end-to-end encrypted, and is stored as raw packets
 }
 
 // Recording is the state of a conference's recording.
@@ -87,7 +88,7 @@ func (c *conference) record(o RecordOptions) (Recording, error) {
 	case c.recording != nil:
 		return Recording{}, ErrRecording
 	}
-	r, err := c.node.cfg.Recorder.Start(record.Options{Conference: c.id, By: o.By, Owner: recordingOwner{c}})
+	r, err := c.node.cfg.Recorder.Start(record.Options{Conference: c.id, By: o.By, Encrypted: o.Encrypted, Owner: recordingOwner{c}})
 	if errors.Is(err, record.ErrNoRoom) {
 		return Recording{}, fmt.Errorf("%w: %w", ErrTooMany, err)
 	}

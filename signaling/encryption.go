@@ -22,10 +22,11 @@ type roomEncryption struct {
 	updating chan struct{} // semaphore: one policy change at a time
 
 	// Guarded by the room's lock.
-	group   *group.Group        // nil until the policy is loaded, which precedes any session
-	capable map[string]*Session // those that support end-to-end encryption, by participant
-	timer   *time.Timer         // for the group's deadline; nil if it has none
-	changed chan struct{}       // closed at the group's next change; nil if nothing waits for it
+	group     *group.Group        // nil until the policy is loaded, which precedes any session
+	capable   map[string]*Session // those that support end-to-end encryption, by participant
+	timer     *time.Timer         // for the group's deadline; nil if it has none
+	changed   chan struct{}       // closed at the group's next change; nil if nothing waits for it
+	connector *roomConnector      // nil: none is in the meeting
 
 	percResource string // named by the last session that joined; see percMeeting
 }
@@ -34,7 +35,11 @@ type roomEncryption struct {
 func (e *roomEncryption) Send(event wire.Event, participants ...string) {
 	if body, ok := e.room.encode(event); ok {
 		for _, id := range participants {
-			e.capable[id].enqueueEvent(body, true)
+			if sess := e.capable[id]; sess != nil {
+				sess.enqueueEvent(body, true)
+			} else {
+				e.connector.enqueueEvent(event)
+			}
 		}
 	}
 }
@@ -62,6 +67,14 @@ func (e *roomEncryption) schedule() {
 	}
 }
 
+// nextChange returns a channel that is closed at the group's next change.
+func (e *roomEncryption) nextChange() <-chan struct{} {
+	if e.changed == nil {
+		e.changed = make(chan struct{})
+	}
+	return e.changed
+}
+
 func (e *roomEncryption) join(sess *Session) {
 	e.capable[string(sess.participant)] = sess
 	e.group.Join(string(sess.participant))
@@ -75,6 +88,9 @@ func (e *roomEncryption) leave(sess *Session) {
 	} else {
 		e.group.Leave(id, time.Now())
 		delete(e.capable, id)
+		if c := e.connector; c != nil && c.Sponsor == id && !c.recording {
+			c.dismiss()
+		}
 	}
 	e.schedule()
 }
@@ -100,10 +116,7 @@ func (e *roomEncryption) awaitPlaintext(ctx context.Context) {
 	for ctx.Err() == nil {
 		e.room.mu.Lock()
 		at, plaintext := e.group.PlaintextAt()
-		if !plaintext && e.changed == nil {
-			e.changed = make(chan struct{})
-		}
-		changed := e.changed
+		changed := e.nextChange()
 		e.room.mu.Unlock()
 		if plaintext {
 			select {
@@ -142,6 +155,10 @@ func (e *roomEncryption) startRecording(ctx context.Context, start func() error)
 func (e *roomEncryption) setRecording(active bool) {
 	switch {
 	case e.group == nil:
+	case e.connector != nil:
+		if !active && e.connector.recording {
+			e.connector.dismiss()
+		}
 	case active:
 		// Refused only under the policy required and in a PERC meeting, where the recorder gets ciphertext.
 		_ = e.addCause(recordingCause, wire.FallbackCause{Kind: wire.FallbackRecording})

@@ -65,16 +65,17 @@ func (p EncryptionPolicy) atLeast(minimum EncryptionPolicy) EncryptionPolicy {
 }
 
 // EncryptionMinimums knows the weakest policy that an organization allows in the rooms that its
-// members create or host.
+// members create or host. Config.Accounts may implement it.
 type EncryptionMinimums interface {
 	// MinimumEncryption returns the minimum of the organization with that domain; the zero value
 	// if it has none. An empty domain stands for the account that makes the request, if any.
 	MinimumEncryption(ctx context.Context, domain string) EncryptionPolicy
 }
 
-type noMinimums struct{}
-
-func (noMinimums) MinimumEncryption(context.Context, string) EncryptionPolicy {
+func (c *Config) minimumEncryption(ctx context.Context, domain string) EncryptionPolicy {
+	if minimums, ok := c.Accounts.(EncryptionMinimums); ok {
+		return minimums.MinimumEncryption(ctx, domain)
+	}
 	return EncryptionPolicy{}
 }
 
@@ -182,7 +183,7 @@ func (e Encryption) withRoom(ctx context.Context, id string, f func(*roomEncrypt
 // the minimum of the creator's organization. A personal room may have a policy and a meeting already.
 func (e Encryption) initPolicy(ctx context.Context, id string, asked EncryptionPolicy, personal bool) error {
 	cfg := &e.Service.cfg
-	minimum := cfg.EncryptionMinimums.MinimumEncryption(ctx, "")
+	minimum := cfg.minimumEncryption(ctx, "")
 	switch {
 	case asked.Level != "" && personal:
 		return e.SetPolicy(ctx, id, asked.atLeast(minimum))
@@ -242,7 +243,7 @@ func (e *roomEncryption) admitHost(ctx context.Context, p Principal) *wire.Error
 	if p.Domain == "" {
 		return nil
 	}
-	refusal := e.raisePolicy(ctx, e.room.svc.cfg.EncryptionMinimums.MinimumEncryption(ctx, p.Domain))
+	refusal := e.raisePolicy(ctx, e.room.svc.cfg.minimumEncryption(ctx, p.Domain))
 	if refusal != nil && refusal.Code == wire.Conflict {
 		return refuse(wire.Conflict, "the host's organization requires stronger encryption, but "+refusal.Message, "create another meeting")
 	}
@@ -272,7 +273,7 @@ func (e *roomEncryption) checkHostMinimums(ctx context.Context, p EncryptionPoli
 	}
 	r.mu.Unlock()
 	for _, domain := range domains {
-		if minimum := r.svc.cfg.EncryptionMinimums.MinimumEncryption(ctx, domain); p.rank() < minimum.rank() {
+		if minimum := r.svc.cfg.minimumEncryption(ctx, domain); p.rank() < minimum.rank() {
 			return refuse(wire.Forbidden, "the organization "+domain+" requires at least the encryption policy "+minimum.String(), "")
 		}
 	}

@@ -37,6 +37,9 @@ func (s *Service) record(ctx context.Context, room, by string) error {
 		return refusal
 	}
 	defer s.exit(r)
+	if handled, err := r.encryption.recordWithConnector(ctx, by); handled {
+		return err
+	}
 	if err := r.encryption.startRecording(ctx, func() error { return s.cfg.Recorder.StartRecording(ctx, room, by) }); err != nil {
 		return err
 	}
@@ -47,6 +50,9 @@ func (s *Service) record(ctx context.Context, room, by string) error {
 func (s *Service) stopRecording(ctx context.Context, room, by string) error {
 	if s.cfg.Recorder == nil {
 		return refuse(wire.Conflict, "the meeting is not being recorded", "")
+	}
+	if r := s.room(room); r != nil && r.encryption.dismissJoiningConnector() {
+		return nil
 	}
 	if err := s.cfg.Recorder.StopRecording(ctx, room); err != nil {
 		return err
@@ -80,6 +86,7 @@ var recordingEnds = map[string]wire.RecordingEnd{
 // recorded takes what the media side says of a recording, and tells everybody. With the last participant's leaving both the room and its
 // recording end, in whatever order: the Witness hears of it all the same.
 func (s *Service) recorded(room string, v *sfu.Recording) {
+	r := s.room(room)
 	state := wire.RecordingState{Active: v.Active, Since: v.StartedAt.UnixMilli(), By: v.By}
 	life := LifeEvent{Type: RecordingStarted, Room: room, By: Person{ID: v.By}}
 	if !v.Active {
@@ -87,10 +94,12 @@ func (s *Service) recorded(room string, v *sfu.Recording) {
 		if state.Ended, known = recordingEnds[v.Reason]; !known {
 			state.Ended = wire.RecordingFailed
 		}
+		if r != nil && r.encryption.connectorFailed() {
+			state.Ended = wire.RecordingFailed
+		}
 		life.Type, life.By, life.Why = RecordingEnded, Person{}, string(state.Ended)
 	}
 	s.lives.note(life)
-	r := s.room(room)
 	if r == nil {
 		return
 	}

@@ -165,6 +165,9 @@ func (r *room) roster(breakoutID string) []wire.Participant {
 			list = append(list, m.describe())
 		}
 	}
+	if c := r.encryption.connector; c != nil {
+		list = append(list, c.describe())
+	}
 	return list
 }
 

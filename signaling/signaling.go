@@ -141,12 +141,12 @@ type Config struct {
 	Directory          Directory
 	ICE                ICEServers         // none
 	Recorder           Recorder           // nobody records
+	Connector          Connector          // none: a recording makes the meeting fall back to plaintext
 	Streams            Streams            // NoStreams
 	Passes             Passes             // Auth, if it vouches for passes too; NoPasses
 	Addresses          Addresses          // Directory, if it knows them too; NoAddresses
-	Accounts           Accounts           // NoAccounts
+	Accounts           Accounts           // NoAccounts; it may also implement EncryptionMinimums
 	EncryptionPolicies EncryptionPolicies // Directory, if it stores them too; otherwise in memory
-	EncryptionMinimums EncryptionMinimums // Accounts, if it knows them too; otherwise none
 	Witness            Witness            // nobody
 
 	DefaultEncryption EncryptionPolicy // of rooms without a policy of their own [preferred]
@@ -201,12 +201,6 @@ func (c *Config) defaults() error {
 	}
 	if c.Accounts == nil {
 		c.Accounts = NoAccounts{}
-	}
-	if c.EncryptionMinimums == nil {
-		var is bool
-		if c.EncryptionMinimums, is = c.Accounts.(EncryptionMinimums); !is {
-			c.EncryptionMinimums = noMinimums{}
-		}
 	}
 	if c.DefaultEncryption.Level == "" {
 		c.DefaultEncryption.Level = wire.EncryptionPreferred

@@ -81,6 +81,9 @@ func TestPlaintextServices(t *testing.T) {
 	}
 	olga, otto := l.officer("olga"), l.officer("otto")
 	for _, kind := range keyring.Services() {
+		if kind == keyring.Recorder {
+			continue // fetches no keys
+		}
 		kind, file := string(kind), filepath.Join(t.TempDir(), "key")
 		l.ops(1, "an officer", "services", "add", "svc-"+kind, "-type", kind, "-key-file", file)
 		agree := agreeing.FindStringSubmatch(l.ops(0, "another officer", "services", "add", "svc-"+kind, "-type", kind, "-key-file", file, olga))

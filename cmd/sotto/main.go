@@ -29,16 +29,17 @@ type environment struct {
 
 // commands is the root of the command line.
 type commands struct {
-	Serve    serveCommand    `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
-	Bench    bench.Commands  `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
-	KMS      kmsCommand      `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
-	Identity identityCommand `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
-	Backup   backupCommand   `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`
-	Restore  restoreCommand  `cmd:"" help:"Restore a backup of the appliance, or verify it (-verify)."`
-	Doctor   doctorCommand   `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
-	Ctl      ctlCommand      `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
-	Config   configCommand   `cmd:"" help:"Print the annotated default configuration, or validate a file."`
-	Version  versionCommand  `cmd:"" help:"Print the version."`
+	Serve     serveCommand     `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
+	Bench     bench.Commands   `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
+	KMS       kmsCommand       `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
+	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
+	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
+	Backup    backupCommand    `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`
+	Restore   restoreCommand   `cmd:"" help:"Restore a backup of the appliance, or verify it (-verify)."`
+	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
+	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
+	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, or validate a file."`
+	Version   versionCommand   `cmd:"" help:"Print the version."`
 }
 
 // failed is an error that has already been reported; it only sets the exit code.

@@ -142,6 +142,9 @@ type Recording struct {
 	Enabled   bool   `toml:"enabled" doc:"Allow hosts to record meetings. If false, no meeting is written to disk."`
 	Directory string `toml:"directory" doc:"Directory for recordings, with one subdirectory each. A relative path starts at server.data_dir; empty selects \"recordings\" there. The server never deletes recordings."`
 	MaxBytes  int    `toml:"max_bytes" doc:"Maximum total size of all recordings. At the limit, running recordings stop and new ones are refused. 0 means no limit. In any case, 512 MiB of the disk stay free."`
+
+	Connector       bool   `toml:"connector" doc:"Record end-to-end encrypted meetings as ciphertext, through a connector that escrows their keys under a KMS key. It needs an approved KMS service account named recorder and consent to the service type recorder. Without these, or if false, a recording pauses end-to-end encryption or is refused."`
+	ConnectorSocket string `toml:"connector_socket" doc:"Unix socket of a connector that is run separately on this machine (sotto recording serve). If empty, the server runs the connector as a child process."`
 }
 
 // Backup configures scheduled backups, which need both Keys and To.

@@ -76,6 +76,9 @@ func ParseGroupID(id []byte) (GroupSettings, error) {
 type Credential struct {
 	Participant string `json:"participant"`
 	Name        string `json:"name"`
+	// Connector is the kind of service, if the member is one, and AdmittedBy its host's participant ID.
+	Connector  string `json:"connector,omitempty"`
+	AdmittedBy string `json:"admittedBy,omitempty"`
 }
 
 // Encode returns the credential as JSON.
@@ -95,7 +98,15 @@ func ParseCredential(data []byte) (Credential, error) {
 	if participant == "" || !hasName {
 		return Credential{}, errors.New("e2ee: malformed credential")
 	}
-	return Credential{Participant: participant, Name: SanitizeName(name)}, nil
+	c := Credential{Participant: participant, Name: SanitizeName(name)}
+	if _, isConnector := fields["connector"]; isConnector {
+		c.Connector, _ = fields["connector"].(string)
+		c.AdmittedBy, _ = fields["admittedBy"].(string)
+		if c.Connector == "" || c.AdmittedBy == "" {
+			return Credential{}, errors.New("e2ee: malformed credential of a connector")
+		}
+	}
+	return c, nil
 }
 
 // EncodeObject returns JSON without the HTML escapes, which would multiply the size of a text.

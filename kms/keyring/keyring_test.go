@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -294,6 +295,9 @@ func TestConsent(t *testing.T) {
 		r := start(t, e.Fresh(t), nil)
 		space := r.space(user("alice"), wire.NewResource{})
 		for _, kind := range keyring.Services() {
+			if kind == keyring.Recorder {
+				continue // see TestRecorderOnlyCreatesEscrowKeys
+			}
 			r.refused(wire.StatusForbidden, service(kind), space.Current)
 			r.consent(kind)
 			r.key(service(kind), space.Current)
@@ -329,6 +333,42 @@ func TestConsent(t *testing.T) {
 			t.Errorf("a type that is none: %v", err)
 		}
 		r.refused(wire.StatusForbidden, service("everything"), space.Current)
+		r.whole(t.Context())
+	})
+}
+
+func TestRecorderOnlyCreatesEscrowKeys(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r := start(t, e.Fresh(t), nil)
+		recorder, space := service(keyring.Recorder), r.space(user("alice"), wire.NewResource{})
+		refusedCreation := func(who wire.Caller, count int, resource wire.URI) {
+			t.Helper()
+			if _, err := r.CreateKeys(t.Context(), who, count, resource); status(t, err) != wire.StatusForbidden {
+				t.Errorf("%s creates %d keys for %v: %v", who.Service, count, resource, err)
+			}
+		}
+		refusedCreation(recorder, 1, wire.URI{})
+		r.consent(keyring.Recorder)
+		keys, err := r.CreateKeys(t.Context(), recorder, 1, wire.URI{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		escrow := keys[0]
+		refusedCreation(recorder, 2, wire.URI{})
+		refusedCreation(recorder, 1, space.URI)
+		refusedCreation(recorder, 1, escrow.Resource)
+		r.refused(wire.StatusForbidden, recorder, space.Current)
+		for _, who := range []wire.Caller{recorder, user("alice"), service(keyring.Discovery)} {
+			r.refused(wire.StatusForbidden, who, escrow.URI)
+		}
+		r.consent(keyring.Discovery)
+		refusedCreation(service(keyring.Discovery), 1, wire.URI{})
+		r.key(service(keyring.Discovery), escrow.URI)
+		if !slices.ContainsFunc(r.rows(), func(row audit.Row) bool {
+			return row.Event == "escrow.create" && row.Outcome == audit.Done && row.Object == escrow.URI.String()
+		}) {
+			t.Error("the audit log lacks the creation")
+		}
 		r.whole(t.Context())
 	})
 }

@@ -26,11 +26,12 @@ const (
 	Calendar  Service = "calendar"   // titles for the calendar
 	Interop   Service = "interop"    // messaging and presence of other systems
 	Assistant Service = "assistant"  // automation
+	Recorder  Service = "recorder"   // the recording connector: creates escrow keys and fetches none
 )
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder}
 }
 
 var (

@@ -98,7 +98,11 @@ func (k *Keyring) draw(tx *store.Tx, who wire.Caller, r *resourceRow) (keyRow, s
 }
 
 // CreateKeys makes keys, bound to the resource unless that is zero, the last of them its current one.
+// A Recorder may ask for one key without a resource, and gets an escrow key.
 func (k *Keyring) CreateKeys(ctx context.Context, who wire.Caller, count int, resource wire.URI) ([]wire.Key, error) {
+	if who.Service == string(Recorder) && count == 1 && resource == (wire.URI{}) {
+		return createEscrowKey(ctx, k, who)
+	}
 	e := k.entry(who, "key.create", resource)
 	if r := k.mayWrite(who, e); r != nil {
 		return nil, k.answer(ctx, r)

@@ -237,6 +237,23 @@ type raw struct {
 	d     *disk
 	dump  *container.Dump
 	since int64 // position of the last settling
+
+	keyFrameDue int64 // position from which a key frame is wanted
+}
+
+// rawKeyFrameInterval bounds the video that an export loses behind a frame that it cannot decrypt.
+const rawKeyFrameInterval = int64(30e9)
+
+// needsKeyFrame takes the next packet of an encrypted video track and reports whether a decoder
+// needs a key frame: at the start, after a loss, and at intervals.
+func (r *raw) needsKeyFrame(p *packet, pos int64) bool {
+	switch {
+	case p.key:
+		r.keyFrameDue = pos + rawKeyFrameInterval
+	case p.missing > 0 || p.overflow > 0:
+		r.keyFrameDue = 0
+	}
+	return pos >= r.keyFrameDue
 }
 
 func newRaw(d *disk, name, index string, start int64) (*raw, error) {

@@ -71,6 +71,9 @@ type TrackEntry struct {
 	Overflow   uint64 `json:"overflow"`    // that found no room in memory, because the disk was slow
 	NotWritten uint64 `json:"not_written"` // that the disk did not take
 	Malformed  uint64 `json:"malformed"`   // that make no sense in the codec
+
+	// Undecrypted counts the frames that Export left out because they did not decrypt as this track's.
+	Undecrypted uint64 `json:"undecrypted,omitempty"`
 }
 
 // How tracks are put beside each other.

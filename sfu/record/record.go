@@ -13,9 +13,9 @@
 //   - Memory use is bounded by the number of tracks.
 //   - Close returns after all goroutines have exited.
 //
-// The package decrypts nothing. A track that is declared end-to-end encrypted, or that does not
-// parse as its codec, is stored as raw packets. Package signaling decides whether recording is
-// allowed.
+// A Recorder decrypts nothing. A track that is declared end-to-end encrypted, or that does not
+// parse as its codec, is stored as raw packets; [Export] decrypts those later, given their keys.
+// Package signaling decides whether recording is allowed.
 package record
 
 import (
@@ -135,6 +135,7 @@ func (r *Recorder) survey() error {
 type Options struct {
 	Conference string
 	By         string // who asked for it
+	Encrypted  bool   // every track is end-to-end encrypted, whatever its publisher declares
 	Owner      Owner
 }
 
@@ -151,7 +152,7 @@ func (r *Recorder) Start(o Options) (*Recording, error) {
 	now := time.Now()
 	id := now.UTC().Format("20060102T150405Z") + "-" + random()
 	rec := &Recording{
-		recorder: r, owner: o.Owner, dir: filepath.Join(r.cfg.Directory, id), started: now,
+		recorder: r, owner: o.Owner, dir: filepath.Join(r.cfg.Directory, id), started: now, encrypted: o.Encrypted,
 		finish: make(chan Reason, 1), done: make(chan struct{}), senders: make(map[string]*sender),
 		log: r.log.With(slog.String("recording", id), slog.String("conference", o.Conference)),
 		manifest: Manifest{

@@ -40,13 +40,14 @@ type TrackOptions struct {
 
 // Recording is one recording that goes on or has ended.
 type Recording struct {
-	recorder *Recorder
-	owner    Owner
-	dir      string
-	started  time.Time
-	log      *slog.Logger
-	finish   chan Reason
-	done     chan struct{}
+	recorder  *Recorder
+	owner     Owner
+	dir       string
+	started   time.Time
+	encrypted bool
+	log       *slog.Logger
+	finish    chan Reason
+	done      chan struct{}
 
 	mu    sync.Mutex
 	added []*track // not seen by the goroutine yet
@@ -115,6 +116,7 @@ func (r *Recording) Add(o TrackOptions) *tap.Ring {
 	}
 	ring := tap.NewRing(size)
 	r.count++
+	o.Encrypted = o.Encrypted || r.encrypted
 	r.added = append(r.added, newTrack(r, r.count, o, ring))
 	return ring
 }

@@ -218,10 +218,7 @@ func (t *track) decide() {
 func (t *track) openFile(opaque bool) {
 	t.sealed = opaque && t.opts.Kind == rtp.KindAudio
 	t.fe = &FileEntry{Codec: t.codec.String(), Opaque: opaque, OffsetSeconds: seconds(t.begin)}
-	stem := fmt.Sprintf("%03d-%s", t.entry.Number, t.entry.Kind)
-	if n := len(t.entry.Files); n > 0 {
-		stem += fmt.Sprintf("-%d", n+1)
-	}
+	stem := fileStem(t.entry.Number, t.entry.Kind, len(t.entry.Files))
 	t.d = disk{dir: t.rec.dir}
 	var err error
 	var f file
@@ -243,6 +240,14 @@ func (t *track) openFile(opaque bool) {
 	}
 	t.file = f
 	t.list()
+}
+
+// fileStem returns the name, without an extension, of the file that follows a track's earlier files.
+func fileStem(track int, kind string, earlier int) string {
+	if earlier == 0 {
+		return fmt.Sprintf("%03d-%s", track, kind)
+	}
+	return fmt.Sprintf("%03d-%s-%d", track, kind, earlier+1)
 }
 
 // list puts the file at hand into the manifest once it is there.
@@ -287,6 +292,10 @@ func (t *track) write(p *packet) {
 		t.list()
 		t.doubtful = f.doubtful
 		if f.waiting() {
+			t.wantKey(p.at)
+		}
+	case *raw:
+		if t.rec.encrypted && t.opts.Kind == rtp.KindVideo && f.needsKeyFrame(p, pos) {
 			t.wantKey(p.at)
 		}
 	}

@@ -179,6 +179,9 @@ type Participant struct {
 	// Whether this entry represents the viewers of the broadcast. It exists while there are
 	// viewers.
 	Broadcast bool `json:"broadcast,omitempty"`
+	// Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys.
+	// The only kind is "recorder". It is listed in every breakout room and cannot be moderated.
+	Connector string `json:"connector,omitempty"`
 	// State of the participant's data channels; omitted if there are none.
 	Data DataState `json:"data,omitempty"`
 	// Time at which the hand was raised, in Unix milliseconds; omitted while it is down. Values are

@@ -420,13 +420,13 @@ export async function firefox({ profile, prefs = {} } = {}) {
 /** The link by which a person comes straight into a meeting. */
 export const link = (server, room, name, more = '') => `${server.url}/m/${room}?name=${name}&autojoin=1&lang=en${more}`
 
-/** Waits until all of them are end-to-end encrypted with exactly each other and show one security code, which it returns. */
+/** Waits until all of them are end-to-end encrypted with exactly each other, connectors aside, and show one security code, which it returns. */
 export function sameSecurityCode(people) {
   const names = people.map((p) => p.name).sort()
   return until(`${names} show one security code`, async () => {
     const all = await Promise.all(people.map((p) => p.encryption()))
     for (const status of all) {
-      assert.deepEqual({ mode: status.mode, members: status.members.map((m) => m.name).sort(), code: status.code }, { mode: 'encrypted', members: names, code: all[0].code })
+      assert.deepEqual({ mode: status.mode, members: status.members.filter((m) => !m.connector).map((m) => m.name).sort(), code: status.code }, { mode: 'encrypted', members: names, code: all[0].code })
     }
     assert.match(all[0].code, /^\d{5}( \d{5}){5}$/)
     return all[0].code

@@ -15,6 +15,7 @@ export const suites = {
     'layers.test.mjs',
     'relay.test.mjs',
     'recording.test.mjs',
+    'connector.test.mjs',
     'prompt.test.mjs',
     'rooms.test.mjs',
     'sdk.test.mjs',

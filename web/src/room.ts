@@ -16,7 +16,7 @@ import type { Publishing } from './publishing';
 import { Recovery } from './recovery';
 import { Signaling, backoff } from './signaling';
 import type { Fields, Lost, RequestType } from './signaling';
-import { wantedTracks } from './state';
+import { isPerson, wantedTracks } from './state';
 import type { Action, OwnSource, Over, State } from './state';
 import type { Store } from './store';
 import { trace } from './trace';
@@ -217,7 +217,12 @@ export class Room {
   }
 
   async record(on: boolean): Promise<void> {
-    await this.need().request(on ? 'record.start' : 'record.stop', {});
+    const consent = this.encryption?.consent;
+    if (on) consent?.grant(performance.now());
+    await this.need().request(on ? 'record.start' : 'record.stop', {}).catch((e: unknown) => {
+      consent?.cancel();
+      throw e;
+    });
   }
 
   /** Asks for new ICE credentials, as after a change of network. */
@@ -324,14 +329,14 @@ export class Room {
         void this.peerNow?.demand(e.track, e.layers);
         return;
       case 'joined':
-        if (!e.participant.broadcast) this.hooks.came(e.participant.name); // that one has a mark
+        if (isPerson(e.participant)) this.hooks.came(e.participant.name); // the others have an indicator
         break;
       case 'updated':
         if (e.participant.hand && e.participant.id !== before.me && !before.people.find((p) => p.id === e.participant.id)?.hand) this.hooks.raised(e.participant.name);
         break;
       case 'left': {
         const who = before.people.find((p) => p.id === e.participant);
-        if (who && !who.broadcast && e.reason !== 'moved') this.hooks.went(who.name, e.reason === 'removed');
+        if (who && isPerson(who) && e.reason !== 'moved') this.hooks.went(who.name, e.reason === 'removed');
         this.playSound();
         break;
       }
@@ -364,7 +369,7 @@ export class Room {
         if (e.from !== before.me && before.panel !== 'chat') this.hooks.wrote(e.name, e.text);
         return;
       case 'recording': // that it begins is said by the mark itself
-        if (before.recording.active && !e.recording.active) this.hooks.recordingOver(e.recording.ended ?? '');
+        if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '');
         return;
       case 'removed':
         this.over(e.reason === 'room_closed' ? 'ended' : 'removed');

@@ -382,7 +382,7 @@ function merged(have: readonly ChatLine[], more: readonly ChatLine[]): readonly 
 const lineNumber = (id: string) => Number(id.slice(1));
 
 function passed(s: State, p: Participant | undefined, came: boolean): State {
-  if (!p || p.broadcast) return s;
+  if (!p || !isPerson(p)) return s;
   const passage = { id: p.id, name: p.name, came, at: Date.now() };
   return { ...s, passages: [...s.passages, passage].slice(-passagesKept) };
 }
@@ -400,7 +400,7 @@ export function timeline(s: State): readonly (ChatLine | Passage)[] {
 /** Whether somebody is not of one's own organisation: a guest, or under an account of another one. Guests, who have none, are told of nobody. */
 export function isOutside(s: State, p: Participant): boolean {
   const own = s.people.find((x) => x.id === s.me)?.domain;
-  return !!own && !p.broadcast && p.domain !== own;
+  return !!own && isPerson(p) && p.domain !== own;
 }
 
 /** Shares people out among n rooms, as evenly as it goes. */
@@ -419,9 +419,12 @@ function tracks(s: State, participant: string, change: (list: Track[]) => Track[
   return { ...s, people: s.people.map((p) => (p.id === participant ? { ...p, tracks: change(p.tracks) } : p)) };
 }
 
-/** The people in the meeting, without the seat that stands for the viewers of its broadcast. */
+/** False for the roster entries of a broadcast and of a connector. */
+export const isPerson = (p: Participant): boolean => !p.broadcast && !p.connector;
+
+/** The people in the meeting. */
 export function seats(s: State): readonly Participant[] {
-  return s.people.filter((p) => !p.broadcast);
+  return s.people.filter(isPerson);
 }
 
 /** What is to be subscribed: every track of the others. */
@@ -437,6 +440,7 @@ export interface Tile {
   kind: 'person' | 'screen';
   self: boolean;
   host: boolean;
+  connector?: boolean;
   mid: string; // slot that shows it, '' if none or own
   video: string; // track id of the picture, '' if there is none or it is muted
   muted: boolean; // no sound from this person
@@ -485,13 +489,13 @@ export function tiles(s: State): Tile[] {
   const slotOf = (track: string) => s.slots.find((slot) => slot.track === track)?.mid ?? '';
   const screens: Tile[] = [];
   const persons: Tile[] = [];
-  for (const p of seats(s)) {
+  for (const p of s.people.filter((listed) => !listed.broadcast)) {
     const self = p.id === s.me;
     const by = (source: Source) => p.tracks.find((t) => t.source === source);
     const camera = by('camera');
     const screen = by('screen');
     const microphone = by('microphone');
-    const base = { participant: p.id, name: displayName(memberOf(s.encryption, p.id), p.name), self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand };
+    const base = { participant: p.id, name: displayName(memberOf(s.encryption, p.id), p.name), self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand, ...(p.connector && { connector: true }) };
     if (screen && !screen.muted && !self) {
       screens.push({
         ...base, key: `${p.id}/screen`, kind: 'screen', mid: slotOf(screen.id), video: screen.id, muted: false, speaking: false, spoke: false,

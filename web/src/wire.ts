@@ -543,6 +543,11 @@ export interface Participant {
   connected: boolean;
   /** Whether this entry represents the viewers of the broadcast. It exists while there are viewers. */
   broadcast?: boolean;
+  /**
+   * Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys. The only kind is
+   * "recorder". It is listed in every breakout room and cannot be moderated.
+   */
+  connector?: string;
   /** State of the participant's data channels; omitted if there are none. */
   data?: DataState;
   /**

@@ -39,7 +39,7 @@ type membership struct {
 	// report takes the reason why a KeyPackage is refused, if it calls for an alarm.
 	report func(error)
 	// mayAdd reports whether a participant may be given the keys.
-	mayAdd func(e2eeformat.Credential) bool
+	mayAdd func(member) bool
 	prove  Prover // nil for a guest
 
 	signatureKey []byte            // private, and the same in each of the session's leaves
@@ -135,7 +135,7 @@ func (m *membership) inspect(add wire.E2EEAdd) []byte {
 		return nil
 	}
 	credential, err := e2eeformat.ParseCredential(leaf.Credential)
-	if err != nil || credential.Participant != add.Participant || !m.mayAdd(credential) {
+	if err != nil || credential.Participant != add.Participant || !m.mayAdd(member{credential, leaf}) {
 		return nil
 	}
 	if err := m.checkSignatureKey(member{credential, leaf}); err != nil {
@@ -155,7 +155,7 @@ func (m *membership) applyCommit(e *wire.E2EECommitted) error {
 	}
 	if own := m.pending; own != nil && bytes.Equal(own.Message, commit) {
 		m.pending = nil
-		return m.enter(e.Epoch, own.Next)
+		return m.enter(e.Epoch, own.Next, nil)
 	}
 	if m.current == nil {
 		return errors.New("e2ee: a commit arrived outside the group")
@@ -168,7 +168,7 @@ func (m *membership) applyCommit(e *wire.E2EECommitted) error {
 		next.Erase()
 		return errors.New("e2ee: the commit is private, changes its author's identity, or does more than add and remove")
 	}
-	return m.enter(e.Epoch, next)
+	return m.enter(e.Epoch, next, &info)
 }
 
 func (m *membership) applyWelcome(e *wire.E2EEWelcome) error {
@@ -186,11 +186,12 @@ func (m *membership) applyWelcome(e *wire.E2EEWelcome) error {
 	if err != nil {
 		return err
 	}
-	return m.enter(e.Epoch, next)
+	return m.enter(e.Epoch, next, nil)
 }
 
-// enter makes next the current epoch, or erases it.
-func (m *membership) enter(number int64, next *mls.Epoch) (err error) {
+// enter makes next the current epoch, or erases it. commit is nil unless another member's commit
+// led to it.
+func (m *membership) enter(number int64, next *mls.Epoch, commit *mls.CommitInfo) (err error) {
 	defer func() {
 		if err != nil {
 			next.Erase()
@@ -214,6 +215,9 @@ func (m *membership) enter(number int64, next *mls.Epoch) (err error) {
 		return errors.New("e2ee: the group is of another room or epoch")
 	}
 	members, err := m.parseMembers(next)
+	if err == nil {
+		err = checkConnectors(settings.Pin, m.last.members, members, commit)
+	}
 	if err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ type Session struct {
 	roster      rosterWatch
 	joinTimes   joinTimes
 	messages    messages
+	consent     connectorConsent
 	state       wire.EncryptionState // the latest, without a fallback that the pin forbids
 	status      Status
 	changed     chan struct{} // closed and replaced when status changes
@@ -78,7 +79,7 @@ type heldEvent struct {
 // NewSession returns a Session that sends and accepts nothing until it is started.
 func NewSession(owner Owner, pin e2eeformat.Pin) *Session {
 	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}}
-	s.membership = membership{pin: pin, report: s.report, mayAdd: s.checkInRoster}
+	s.membership = membership{pin: pin, report: s.report, mayAdd: s.checkApplicant}
 	s.messages = messages{keys: chatKeys{}, alarm: s.raiseAlarm}
 	s.media.Store(&mediaMode{})
 	return s
@@ -113,6 +114,7 @@ func (s *Session) Handle(event wire.Event) {
 		if left, ok := e.(*wire.Left); ok && left.Reason != wire.LeftMoved {
 			s.roster.noteDeparture(left.Participant)
 		}
+		s.consent.noteEvent(e)
 		s.updateRoster()
 		s.owner.Deliver(e)
 		return

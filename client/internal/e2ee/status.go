@@ -43,6 +43,7 @@ const (
 	AlarmMessage       AlarmKind = "message"
 	AlarmHidden        AlarmKind = "hidden"
 	AlarmImpostor      AlarmKind = "impostor"
+	AlarmConnector     AlarmKind = "connector"
 	AlarmRollback      AlarmKind = "rollback"
 	AlarmDowngrade     AlarmKind = "downgrade"
 	AlarmHandshake     AlarmKind = "handshake"

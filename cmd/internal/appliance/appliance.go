@@ -142,7 +142,7 @@ func (a *appliance) start(ctx context.Context) error {
 		a.meetings.identity.child = findChild(a.children, "identity")
 		a.group.Go("identity", a.meetings.identity.follower.Run)
 	}
-	if child := findChild(a.children, "kms"); child != nil && runsIdentity(a.cfg.Identity) {
+	if child := findChild(a.children, "kms"); child != nil && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
 	a.group.Go("https certificate", a.cert.Watch)
@@ -192,11 +192,14 @@ func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
 	if err := schedule.ConfigureServices(services, a.dir, a.log); err != nil {
 		return err
 	}
-	if a.children, err = startServices(a.group, services, a.dir, a.opts.Stdout, a.log, metrics); err != nil {
-		return err
-	}
 	for _, s := range services {
 		schedule.Expose(metrics, s.Name, datadir.OfService(a.dir, s.Name))
+	}
+	if runsConnector(a.cfg.Recording) {
+		services = append(services, connectorService(a.cfg, a.dir))
+	}
+	if a.children, err = startServices(a.group, services, a.dir, a.opts.Stdout, a.log, metrics); err != nil {
+		return err
 	}
 	schedule.Expose(metrics, "core", a.dir)
 	return schedule.Start(a.group, backups.Core(a.cfg, a.dir), a.opts.Version, a.log)

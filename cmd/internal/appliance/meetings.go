@@ -113,6 +113,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 			return nil, fmt.Errorf("recording.directory: %w", err)
 		}
 		signals.Recorder = media
+		if cfg.Recording.Connector {
+			signals.Connector = newConnector(m, cfg, dir)
+		}
 	}
 	if m.webhooks, err = newWebhooks(cfg.Webhooks, dir, log, metrics); err != nil {
 		return nil, fmt.Errorf("webhooks: %w", err)

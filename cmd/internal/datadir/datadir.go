@@ -38,6 +38,15 @@ func Recordings(data, configured string) string {
 	return filepath.Join(data, cmp.Or(configured, "recordings"))
 }
 
+// Recorder returns the data directory of the recording connector that the appliance runs.
+func Recorder(data string) string { return filepath.Join(data, "recorder") }
+
+// RecorderKey returns the key of the KMS service account in the data directory of a connector.
+func RecorderKey(recorderData string) string { return filepath.Join(recorderData, "service.key") }
+
+// RecorderSocket returns the socket for the appliance in the data directory of a connector.
+func RecorderSocket(recorderData string) string { return filepath.Join(recorderData, "recorder.sock") }
+
 // Seed returns the file with the secret from which the core or the identity service derives its keys.
 func Seed(data string) string { return filepath.Join(data, "seed") }
 

@@ -123,6 +123,12 @@ func (g *Group) AddCause(key string, c wire.FallbackCause, now time.Time) *wire.
 // CheckCause returns the error that AddCause would return.
 func (g *Group) CheckCause(kind wire.FallbackKind) *wire.Error {
 	if !g.policy.Required() && !g.reserved.Required() {
+		if g.hasConnector() {
+			return &wire.Error{
+				Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption while it is being recorded",
+				Hint: "use a client with end-to-end encryption, or try again after the recording",
+			}
+		}
 		return nil
 	}
 	hint := map[wire.FallbackKind]string{
@@ -142,6 +148,9 @@ func (g *Group) RemoveCause(key string, now time.Time) {
 
 // Advance does what is due. It may be called at any time.
 func (g *Group) Advance(now time.Time) {
+	if !g.hasLeaves() { // a connector cannot keep a group alive
+		g.excludeConnectors()
+	}
 	g.commits.expireTasks(now)
 	g.advanceTransition(now)
 	if g.transition.settled {

@@ -41,6 +41,9 @@ func (g *Group) ReservePolicy(p Policy) *wire.Error {
 			Hint: "end it first",
 		}
 	}
+	if g.hasConnector() && (p.ZeroTrust || p.Level == wire.EncryptionOff) {
+		return &wire.Error{Code: wire.Conflict, Message: "the meeting is being recorded through a connector", Hint: "stop the recording first"}
+	}
 	g.reserved = p
 	return nil
 }

@@ -20,6 +20,7 @@ type member struct {
 	resets     int       // times that it asked for a new leaf or was refused one
 	addAt      time.Time // before which it is not added again
 	ackedStep  int64
+	sponsor    string // of a connector: the only member that adds it
 }
 
 // responsive reports whether the member is worth waiting for.
@@ -67,16 +68,20 @@ func (r *roster) selectIDs(keep func(*member) bool) []string {
 	return ids
 }
 
+// hasLeaves reports whether a member that can commit has a leaf.
 func (r *roster) hasLeaves() bool {
-	return slices.ContainsFunc(r.members, func(m *member) bool { return m.hasLeaf })
+	return slices.ContainsFunc(r.members, func(m *member) bool { return m.hasLeaf && !m.isConnector() })
 }
 
-func (r *roster) hasJoiners() bool {
-	return slices.ContainsFunc(r.members, func(m *member) bool { return m.keyPackage != "" })
+// isJoiner reports whether a member waits for a leaf that it can be given.
+func (r *roster) isJoiner(m *member) bool {
+	return m.keyPackage != "" && (!m.isConnector() || r.findSponsor(m) != nil)
 }
+
+func (r *roster) hasJoiners() bool { return slices.ContainsFunc(r.members, r.isJoiner) }
 
 // firstAddAt returns the earliest time at which a joiner may be added. There must be a joiner.
 func (r *roster) firstAddAt() time.Time {
-	joiners := slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return m.keyPackage == "" })
+	joiners := slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return !r.isJoiner(m) })
 	return slices.MinFunc(joiners, func(a, b *member) int { return a.addAt.Compare(b.addAt) }).addAt
 }

@@ -90,7 +90,7 @@ func (s *sequencer) orderCommit(now time.Time) {
 	for _, m := range s.members {
 		// A member keeps its signature key, so its new leaf follows the removal of the old one.
 		ready := m.keyPackage != "" && !m.addAt.After(now) && !slices.Contains(t.Remove, m.id)
-		if ready && m != committer && len(t.Add) < maxAdds {
+		if ready && m != committer && len(t.Add) < maxAdds && (!m.isConnector() || m.sponsor == committer.id) {
 			t.Add = append(t.Add, wire.E2EEAdd{Participant: m.id, KeyPackage: m.keyPackage})
 		}
 	}
@@ -103,7 +103,8 @@ func (s *sequencer) orderCommit(now time.Time) {
 }
 
 // chooseCommitter returns the connected member without a task that has the best record, and of
-// those the one that joined first; nil if there is none.
+// those the one that joined first; nil if there is none. The sponsor of a waiting connector
+// precedes all.
 func (s *sequencer) chooseCommitter(create bool, now time.Time) *member {
 	var best *member
 	for _, m := range s.members {
@@ -111,6 +112,9 @@ func (s *sequencer) chooseCommitter(create bool, now time.Time) *member {
 		able := m.hasLeaf || create && m.keyPackage != "" && !m.addAt.After(now)
 		if asked || !able || !m.connected {
 			continue
+		}
+		if slices.ContainsFunc(s.members, func(c *member) bool { return c.keyPackage != "" && s.findSponsor(c) == m }) {
+			return m
 		}
 		if best == nil || best.stalled && !m.stalled || best.stalled == m.stalled && m.demerits < best.demerits {
 			best = m

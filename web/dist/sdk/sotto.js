@@ -90,6 +90,7 @@ var i = class extends Error {
 	}
 	get problem() {
 		if (this.code === "forbidden" && this.message.includes("requires end-to-end encryption")) return "e2ee_required";
+		if (this.code === "forbidden" && /admits no connector/.test(this.message)) return "e2ee_zero_trust";
 		let e = this.code === "misdirected" && /https:\/\/\S+/.exec(this.message)?.[0];
 		return e ? `${this.code} ${e}` : this.code;
 	}
@@ -161,18 +162,18 @@ var h = {
 	active: !1,
 	since: 0,
 	by: ""
-}, _ = {
+}, ee = {
 	lobby: !1,
 	locked: !1
-}, ee = {
+}, te = {
 	rooms: [],
 	endsAt: 0
-}, te = {
+}, ne = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
 };
-function ne(e, t, n = te) {
+function re(e, t, n = ne) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -201,7 +202,7 @@ function ne(e, t, n = te) {
 		recording: g,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: _,
+		door: ee,
 		knocks: [],
 		own: {
 			microphone: h,
@@ -212,7 +213,7 @@ function ne(e, t, n = te) {
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
-		breakouts: ee,
+		breakouts: te,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -234,15 +235,15 @@ function ne(e, t, n = te) {
 		language: t
 	};
 }
-function re(e, t) {
+function ie(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...ne(e.name, e.language, e.look),
+			...re(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...ne(e.name, e.language, e.look),
+			...re(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			when: t.when ?? null,
@@ -261,7 +262,7 @@ function re(e, t) {
 			code: t.code
 		};
 		case "account": return {
-			...ne(e.name, e.language),
+			...re(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -292,7 +293,7 @@ function re(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...ne(e.name, e.language, e.look),
+			...re(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -322,8 +323,8 @@ function re(e, t) {
 				}
 			}
 		};
-		case "joined": return ie(e, t.reply);
-		case "event": return ae(e, t.event);
+		case "joined": return ae(e, t.reply);
+		case "event": return oe(e, t.event);
 		case "encryption": {
 			let n = p(e.encryption, t.update);
 			return n === e.encryption ? e : {
@@ -380,7 +381,7 @@ function re(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: se(e.chat, t.lines)
+			chat: ce(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -424,7 +425,7 @@ function re(e, t) {
 		};
 	}
 }
-function ie(e, t) {
+function ae(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -458,9 +459,9 @@ function ie(e, t) {
 		recording: t.recording ?? g,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? _,
+		door: t.door ?? ee,
 		knocks: t.knocks ?? [],
-		breakouts: t.breakouts ?? ee,
+		breakouts: t.breakouts ?? te,
 		breakout: "",
 		reactions: [],
 		captions: [],
@@ -473,9 +474,9 @@ function ie(e, t) {
 		}
 	};
 }
-function ae(e, t) {
+function oe(e, t) {
 	switch (t.type) {
-		case "joined": return le({
+		case "joined": return ue({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.participant, !0);
@@ -484,7 +485,7 @@ function ae(e, t) {
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		};
 		case "left": return {
-			...le(e, e.people.find((e) => e.id === t.participant), !1),
+			...ue(e, e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -495,20 +496,20 @@ function ae(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return ue(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
+		case "trackAdded": return de(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
 		case "trackRemoved": return {
-			...ue(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...de(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return de(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return de(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -547,7 +548,7 @@ function ae(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = se(e.chat, [r]);
+			let { type: n, ...r } = t, i = ce(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -570,7 +571,7 @@ function ae(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? oe(e) : e,
+				...e.editing === t.id ? se(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -591,7 +592,7 @@ function ae(e, t) {
 			breakouts: t.breakouts
 		};
 		case "moved": return {
-			...oe(e),
+			...se(e),
 			breakout: t.room,
 			people: t.roster,
 			speaker: "",
@@ -620,19 +621,19 @@ function ae(e, t) {
 		default: return e;
 	}
 }
-function oe(e) {
+function se(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function se(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ce(e.id) - ce(t.id)).slice(-500);
+function ce(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => le(e.id) - le(t.id)).slice(-500);
 }
-var ce = (e) => Number(e.slice(1));
-function le(e, t, n) {
-	if (!t || t.broadcast) return e;
+var le = (e) => Number(e.slice(1));
+function ue(e, t, n) {
+	if (!t || !fe(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -644,7 +645,7 @@ function le(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function ue(e, t, n) {
+function de(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -653,26 +654,28 @@ function ue(e, t, n) {
 		} : e)
 	};
 }
-function de(e) {
-	return e.people.filter((e) => !e.broadcast);
+var fe = (e) => !e.broadcast && !e.connector;
+function pe(e) {
+	return e.people.filter(fe);
 }
-function fe(e) {
+function me(e) {
 	return e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id));
 }
-function pe(e, ...t) {
+function he(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function me(e) {
+function ge(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
-	for (let i of de(e)) {
+	for (let i of e.people.filter((e) => !e.broadcast)) {
 		let a = i.id === e.me, o = (e) => i.tracks.find((t) => t.source === e), s = o("camera"), c = o("screen"), l = o("microphone"), u = {
 			participant: i.id,
 			name: f(d(e.encryption, i.id), i.name),
 			self: a,
 			host: i.role === "host",
 			connected: i.connected || a,
-			hand: !!i.hand
+			hand: !!i.hand,
+			...i.connector && { connector: !0 }
 		};
 		c && !c.muted && !a && n.push({
 			...u,
@@ -685,7 +688,7 @@ function me(e) {
 			spoke: !1,
 			pinned: e.pinned === `${i.id}/screen`,
 			spotlight: !1,
-			quality: pe(e, c)
+			quality: he(e, c)
 		});
 		let p = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, m = a ? !e.own.microphone.on : l?.muted ?? !0, h = {
 			...u,
@@ -698,38 +701,38 @@ function me(e) {
 			spoke: e.spoke === i.id,
 			pinned: !a && e.pinned === i.id,
 			spotlight: i.spotlight ?? !1,
-			quality: pe(e, l, s)
+			quality: he(e, l, s)
 		};
 		a ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/settings.ts
-var he = "sotto.";
-function ge(e) {
+var _e = "sotto.";
+function ve(e) {
 	try {
-		return localStorage.getItem(he + e);
+		return localStorage.getItem(_e + e);
 	} catch {
 		return null;
 	}
 }
-function _e(e, t) {
+function ye(e, t) {
 	try {
-		t === "" ? localStorage.removeItem(he + e) : localStorage.setItem(he + e, t);
+		t === "" ? localStorage.removeItem(_e + e) : localStorage.setItem(_e + e, t);
 	} catch {}
 }
-function ve(e) {
-	return ge(e) ?? "";
+function be(e) {
+	return ve(e) ?? "";
 }
-function ye(e, t) {
-	_e(e, t);
+function xe(e, t) {
+	ye(e, t);
 }
 // src/audio.ts
-var be = [
+var Se = [
 	523.25,
 	659.25,
 	783.99
-], xe = 1400, Se = class {
+], Ce = 1400, we = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	blocked;
@@ -755,14 +758,14 @@ var be = [
 	route(e = !0) {
 		for (let t of this.sinks.values()) this.choose(t, e);
 	}
-	async chime(e = be) {
+	async chime(e = Se) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = t.currentTime + .05;
 		e.forEach((e, i) => {
 			let a = t.createOscillator(), o = t.createGain(), s = r + i * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
 		});
 		let i = document.createElement("audio");
-		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, xe)), i.srcObject = null, await t.close();
+		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ce)), i.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
@@ -774,27 +777,27 @@ var be = [
 		});
 	}
 	choose(e, t = !0) {
-		let n = t ? ve("speaker") : "";
+		let n = t ? be("speaker") : "";
 		"setSinkId" in e && (n || e.sinkId) && e.setSinkId(n).catch(() => void 0);
 	}
 };
 // src/entry.ts
-function Ce(e) {
+function Te(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/trace.ts
-var we = 400, Te = [];
-function v(e, t) {
-	Te.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Te.length > we && Te.splice(0, Te.length - we);
+var Ee = 400, De = [];
+function _(e, t) {
+	De.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), De.length > Ee && De.splice(0, De.length - Ee);
 }
 // src/media.ts
-var Ee = class extends Error {
+var Oe = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, De = class {
+}, ke = class {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
@@ -810,7 +813,7 @@ var Ee = class extends Error {
 		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
 	}
 	async open(e) {
-		let t = this.begin(e), n = ve(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
+		let t = this.begin(e), n = be(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
 			...r,
 			echoCancellation: !0,
 			noiseSuppression: !0,
@@ -820,23 +823,23 @@ var Ee = class extends Error {
 			width: { ideal: 1280 },
 			height: { ideal: 720 },
 			frameRate: { ideal: 30 }
-		} }, a = (await Ae(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
-		if (!a) throw new Ee("missing", e);
-		let o = e === "camera" && ke() ? await this.blur(a, t) : {
+		} }, a = (await Me(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
+		if (!a) throw new Oe("missing", e);
+		let o = e === "camera" && je() ? await this.blur(a, t) : {
 			track: a,
 			device: a
 		};
 		e === "camera" && (o.track.contentHint = "motion"), this.keep(e, o, t);
 	}
 	async openScreen() {
-		let e = this.begin("screen"), t = await Ae(() => navigator.mediaDevices.getDisplayMedia({
+		let e = this.begin("screen"), t = await Me(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
 			} },
 			audio: { restrictOwnAudio: !0 }
 		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Ee("missing", "screen");
+		if (!n) throw new Oe("missing", "screen");
 		n.contentHint = "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -847,7 +850,7 @@ var Ee = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && Oe(t);
+		this.opened.delete(e), t && Ae(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -862,10 +865,10 @@ var Ee = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Oe(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Ae(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		v("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		_("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.ended(e));
 		};
 	}
@@ -884,26 +887,26 @@ var Ee = class extends Error {
 		try {
 			return await Promise.race([r, i]);
 		} catch (t) {
-			throw e.stop(), new Ee("blur", t);
+			throw e.stop(), new Oe("blur", t);
 		}
 	}
 };
-function Oe({ track: e, device: t, stop: n }) {
+function Ae({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function ke() {
-	return ve("blur") === "on";
+function je() {
+	return be("blur") === "on";
 }
-async function Ae(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ee("insecure", "no secure context");
+async function Me(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Oe("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e instanceof DOMException ? e.name : "";
-		throw v("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ee("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ee("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ee("missing", e) : new Ee("busy", e);
+		throw _("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Oe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Oe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Oe("missing", e) : new Oe("busy", e);
 	}
 }
-async function je() {
+async function Ne() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -920,7 +923,7 @@ async function je() {
 	return e;
 }
 // src/publishing.ts
-var Me = class {
+var Pe = class {
 	store;
 	media;
 	failed;
@@ -1019,7 +1022,7 @@ var Me = class {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => v("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => _("unpublish", a(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -1055,7 +1058,7 @@ var Me = class {
 		try {
 			return await (e === "screen" ? this.media.openScreen() : this.media.open(e)), this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Ee ? t.problem : "busy";
+			let n = t instanceof Oe ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -1078,50 +1081,50 @@ var Me = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => v(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Ne = new TextEncoder();
-function y(e) {
-	return Ne.encode(e);
+}, Fe = new TextEncoder();
+function v(e) {
+	return Fe.encode(e);
 }
-function b(...e) {
+function y(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function x(e, t) {
+function b(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Pe(e) {
-	return b(x(e.length, 2), e);
+function Ie(e) {
+	return y(b(e.length, 2), e);
 }
-function Fe(e, t) {
+function Le(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function S(e) {
+function x(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function C(e) {
+function S(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw w();
+		throw C();
 	}
 }
-function Ie(e) {
+function Re(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function Le(e) {
+async function ze(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var w = () => new i("sealed", "malformed message"), Re = class {
+var C = () => new i("sealed", "malformed message"), Be = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1131,31 +1134,31 @@ var w = () => new i("sealed", "malformed message"), Re = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw w();
+		if (e > this.left) throw C();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw w();
+		if (!Number.isSafeInteger(t)) throw C();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw w();
+		if (this.left > 0) throw C();
 	}
-}, ze = y("sotto1"), Be = {
+}, Ve = v("sotto1"), He = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Ve = 4096, He = 64;
-function Ue({ room: e, pin: t, epochOffset: n }) {
-	return b(ze, x(Be[t], 1), x(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), y(e));
+}, Ue = 4096, We = 64;
+function Ge({ room: e, pin: t, epochOffset: n }) {
+	return y(Ve, b(He[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function We(e) {
-	let t = new Re(e), n = t.take(ze.length), r = t.integer(1), i = Object.keys(Be).find((e) => Be[e] === r);
-	if (!Fe(n, ze) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Ke(e) {
+	let t = new Be(e), n = t.take(Ve.length), r = t.integer(1), i = Object.keys(He).find((e) => He[e] === r);
+	if (!Le(n, Ve) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1163,47 +1166,59 @@ function We(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Ge(e) {
+function qe(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Ke(e) {
+function Je(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var qe = (e) => [...Ke(e).replace(/[\n\t]/g, " ")].slice(0, He).join("");
-function Je({ participant: e, name: t }, n = null) {
-	let r = y(JSON.stringify({
+var Ye = (e) => [...Je(e).replace(/[\n\t]/g, " ")].slice(0, We).join("");
+function Xe({ participant: e, name: t }, n = null) {
+	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > Ve ? Je({
+	return n && r.length > Ue ? Xe({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Ye(e) {
-	if (e.length > Ve) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Ge(e);
+function Ze(e) {
+	if (e.length > Ue) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = qe(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: qe(n)
+		name: Ye(n)
 	};
 }
-function Xe(e) {
-	let t = new Re(e);
+function Qe({ credential: e, signatureKey: t }) {
+	let n = Ze(e), { connector: r, admittedBy: i } = qe(e);
+	if (r === void 0) return n;
+	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
+	return {
+		...n,
+		connector: {
+			admittedBy: i,
+			key: btoa(String.fromCharCode(...t))
+		}
+	};
+}
+function $e(e) {
+	let t = new Be(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var Ze = class extends Error {
+var et = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, Qe = class extends Ze {}, $e = class extends Ze {}, et = class extends Ze {}, tt = class extends Ze {}, nt = class extends Ze {}, rt = class extends Ze {}, it = class extends Ze {}, at = class extends Ze {}, ot = class extends Ze {}, st = class extends Ze {}, ct = class extends Ze {}, lt = ut(globalThis, {});
-function ut(e, t) {
+}, tt = class extends et {}, nt = class extends et {}, rt = class extends et {}, it = class extends et {}, at = class extends et {}, ot = class extends et {}, st = class extends et {}, ct = class extends et {}, lt = class extends et {}, ut = class extends et {}, dt = class extends et {}, ft = pt(globalThis, {});
+function pt(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1231,16 +1246,16 @@ function ut(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function dt() {
-	if (lt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function mt() {
+	if (ft !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new ct(e);
+		throw new dt(e);
 	}
 }
-var ft = class {
+var ht = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1250,14 +1265,14 @@ var ft = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await dt());
+		this._api === void 0 && (this._api = await mt());
 	}
-}, pt = {
+}, gt = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, mt = {
+}, _t = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1270,45 +1285,45 @@ var ft = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, ht = {
+}, vt = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, T = /* @__PURE__ */ new Uint8Array(), gt = /* @__PURE__ */ new Uint8Array([
+}, w = /* @__PURE__ */ new Uint8Array(), yt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), _t = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function vt(e, t) {
+]), bt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function xt(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function yt(...e) {
+function St(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function bt(e) {
+function Ct(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function xt(e, t) {
+function wt(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var St = /* @__PURE__ */ new Uint8Array([
+var Tt = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1317,13 +1332,13 @@ var St = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Ct(e) {
-	return new Uint8Array(E(e));
+function Et(e) {
+	return new Uint8Array(T(e));
 }
-function E(e) {
+function T(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var wt = class extends ft {
+var Dt = class extends ht {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1339,7 +1354,7 @@ var wt = class extends ft {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: T
+			value: w
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1360,14 +1375,14 @@ var wt = class extends ft {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), yt(St, this._suiteId, e, t);
+		return this._checkInit(), St(Tt, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), yt(new Uint8Array([n >> 8, n]), St, this._suiteId, e, t);
+		return this._checkInit(), St(new Uint8Array([n >> 8, n]), Tt, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : E(e), r = E(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : T(e), r = T(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1377,7 +1392,7 @@ var wt = class extends ft {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = Ct(t);
+		let r = T(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = w, s = Et(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1388,12 +1403,12 @@ var wt = class extends ft {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = E(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = T(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: E(e),
-			info: E(n)
+			salt: T(e),
+			info: T(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1403,9 +1418,9 @@ var wt = class extends ft {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === T) throw Error("Not initialized. Call init()");
+		if (this._suiteId === w) throw Error("Not initialized. Call init()");
 	}
-}, Tt = class extends wt {
+}, Ot = class extends Dt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1428,7 +1443,7 @@ var wt = class extends ft {
 			}
 		});
 	}
-}, Et = /* @__PURE__ */ new Uint8Array([
+}, kt = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1436,7 +1451,7 @@ var wt = class extends ft {
 	112,
 	114,
 	107
-]), Dt = /* @__PURE__ */ new Uint8Array([
+]), At = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1450,7 +1465,7 @@ var wt = class extends ft {
 	114,
 	101,
 	116
-]), Ot = class {
+]), jt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1488,20 +1503,20 @@ var wt = class extends ft {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(gt);
-		r.set(vt(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(yt);
+		r.set(xt(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(E(e));
+		return await this._prim.deserializePublicKey(T(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(E(e));
+		return await this._prim.deserializePrivateKey(T(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1510,58 +1525,58 @@ var wt = class extends ft {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = E(e);
-		if (t.byteLength > 8192) throw new Qe("Too long ikm");
+		let t = T(e);
+		if (t.byteLength > 8192) throw new tt("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : _t(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : bt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = w, a = w, o = w;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = T;
+			let s = w;
 			if (e.senderKey !== void 0) {
-				let t = _t(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = yt(a, o), a.fill(0), o.fill(0);
-				let n = _t(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = bt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = St(a, o), a.fill(0), o.fill(0);
+				let n = bt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = yt(new Uint8Array(n), new Uint8Array(r), s);
+			let c = St(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new tt(e);
+			throw new it(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = _t(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = _t(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
+		let t = T(e.enc), n = await this._prim.deserializePublicKey(t), r = bt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = bt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = w, s = w, c = w;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = T;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = yt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = yt(new Uint8Array(t), new Uint8Array(a), i);
+			let i = w;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = St(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = St(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new nt(e);
+			throw new at(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(Et, e);
+		let n = this._kdf.buildLabeledIkm(kt, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Dt, t, this.secretSize);
-			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(At, t, this.secretSize);
+			return await this._kdf.extractAndExpand(w, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, kt = ["deriveBits"], At = /* @__PURE__ */ new Uint8Array([
+}, Mt = ["deriveBits"], Nt = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1569,7 +1584,7 @@ var wt = class extends ft {
 	112,
 	114,
 	107
-]), jt = /* @__PURE__ */ new Uint8Array([115, 107]), Mt = /* @__PURE__ */ new Uint8Array([
+]), Pt = /* @__PURE__ */ new Uint8Array([115, 107]), Ft = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1579,7 +1594,7 @@ var wt = class extends ft {
 	97,
 	116,
 	101
-]), Nt = {
+]), It = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1621,7 +1636,7 @@ var wt = class extends ft {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Pt = {
+}, Lt = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1660,7 +1675,7 @@ var wt = class extends ft {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Ft = {
+}, Rt = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1700,22 +1715,22 @@ var wt = class extends ft {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function It(e, t) {
+function zt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Lt(e, t) {
+function Bt(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Rt(e) {
+function Vt(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var zt = class extends ft {
+var Ht = class extends ht {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1752,15 +1767,15 @@ var zt = class extends ft {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !0);
+			return await this._importRawKey(T(e), !0);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1768,17 +1783,17 @@ var zt = class extends ft {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return bt(t.d).buffer;
+			return Ct(t.d).buffer;
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !1);
+			return await this._importRawKey(T(e), !1);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1788,32 +1803,32 @@ var zt = class extends ft {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, kt);
+			return await this._api.generateKey(this._alg, !0, Mt);
 		} catch (e) {
-			throw new ct(e);
+			throw new dt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, At, new Uint8Array(t)), r = It(this._curve.n, this._nSk), i;
+			let t = T(e), n = await this._hkdf.labeledExtract(w, Nt, new Uint8Array(t)), r = zt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Mt, vt(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Rt(t) && Lt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ft, xt(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Vt(t) && Bt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new st(e);
+			throw new ut(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1824,11 +1839,11 @@ var zt = class extends ft {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, kt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Mt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async dh(e, t) {
@@ -1838,7 +1853,7 @@ var zt = class extends ft {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1853,32 +1868,32 @@ var zt = class extends ft {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, kt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Mt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, kt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Mt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Bt(e) {
+function Ut(e) {
 	switch (e) {
-		case mt.DhkemP256HkdfSha256: return Nt;
-		case mt.DhkemP384HkdfSha384: return Pt;
-		case mt.DhkemP521HkdfSha512: return Ft;
-		default: throw new ct(`Unsupported KEM ID for Ec: ${e}`);
+		case _t.DhkemP256HkdfSha256: return It;
+		case _t.DhkemP384HkdfSha384: return Lt;
+		case _t.DhkemP521HkdfSha512: return Rt;
+		default: throw new dt(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Vt = class extends zt {
+var Wt = class extends Ht {
 	constructor(e, t) {
-		super(Bt(e), t);
+		super(Ut(e), t);
 	}
-}, Ht = ["encrypt", "decrypt"], Ut = class extends ft {
+}, Gt = ["encrypt", "decrypt"], Kt = class extends ht {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1890,25 +1905,25 @@ var Vt = class extends zt {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = E(e);
+		}), this._rawKey = T(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: E(e),
-			additionalData: E(n)
+			iv: T(e),
+			additionalData: T(n)
 		};
-		return await this._api.encrypt(r, this._key, E(t));
+		return await this._api.encrypt(r, this._key, T(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: E(e),
-			additionalData: E(n)
+			iv: T(e),
+			additionalData: T(n)
 		};
-		return await this._api.decrypt(r, this._key, E(t));
+		return await this._api.decrypt(r, this._key, T(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1917,15 +1932,15 @@ var Vt = class extends zt {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Ht);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Gt);
 	}
-}, Wt = class {
+}, qt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ht.Aes128Gcm
+			value: vt.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1944,15 +1959,15 @@ var Vt = class extends zt {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Ut(e);
+		return new Kt(e);
 	}
-}, Gt = class extends Wt {
+}, Jt = class extends qt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ht.Aes256Gcm
+			value: vt.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1970,13 +1985,13 @@ var Vt = class extends zt {
 			value: 16
 		});
 	}
-}, Kt = class {
+}, Yt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: ht.ExportOnly
+			value: vt.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1995,21 +2010,21 @@ var Vt = class extends zt {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new ct("Export only");
+		throw new dt("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function qt() {
+function Xt() {
 	return new Promise((e, t) => {
-		t(new ct("Not supported"));
+		t(new dt("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Jt = new Uint8Array([
+var Zt = new Uint8Array([
 	115,
 	101,
 	99
-]), Yt = class {
+]), Qt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2029,21 +2044,21 @@ var Jt = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await qt();
+		return await Xt();
 	}
 	async open(e, t) {
-		return await qt();
+		return await Xt();
 	}
 	async export(e, t) {
-		let n = E(e);
-		if (n.byteLength > 8192) throw new Qe("Too long exporter context");
+		let n = T(e);
+		if (n.byteLength > 8192) throw new tt("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Jt, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Zt, new Uint8Array(n), t);
 		} catch (e) {
-			throw new rt(e);
+			throw new ot(e);
 		}
 	}
-}, Xt = class extends Yt {}, Zt = class extends Yt {
+}, $t = class extends Qt {}, en = class extends Qt {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2052,7 +2067,7 @@ var Jt = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, Qt = class extends Yt {
+}, tn = class extends Qt {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2089,97 +2104,97 @@ var Jt = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = vt(e.seq, e.baseNonce.byteLength);
-		return xt(e.baseNonce, t).buffer;
+		let t = xt(e.seq, e.baseNonce.byteLength);
+		return wt(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new ot("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new lt("Message limit reached");
 		e.seq += 1;
 	}
-}, $t = function(e, t, n, r) {
+}, nn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, en = function(e, t, n, r, i) {
+}, rn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, tn, nn = class {
+}, an, on = class {
 	constructor() {
-		tn.set(this, Promise.resolve());
+		an.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = $t(this, tn, "f");
-		return en(this, tn, t, "f"), await n, e;
+		}), n = nn(this, an, "f");
+		return rn(this, an, t, "f"), await n, e;
 	}
 };
-tn = /* @__PURE__ */ new WeakMap();
+an = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var rn = function(e, t, n, r) {
+var sn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, an = function(e, t, n, r, i) {
+}, cn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, on, sn = class extends Qt {
+}, ln, un = class extends tn {
 	constructor() {
-		super(...arguments), on.set(this, void 0);
+		super(...arguments), ln.set(this, void 0);
 	}
-	async open(e, t = T.buffer) {
-		an(this, on, rn(this, on, "f") ?? new nn(), "f");
-		let n = await rn(this, on, "f").lock(), r;
+	async open(e, t = w.buffer) {
+		cn(this, ln, sn(this, ln, "f") ?? new on(), "f");
+		let n = await sn(this, ln, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), T(e), T(t));
 		} catch (e) {
-			throw new at(e);
+			throw new ct(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-on = /* @__PURE__ */ new WeakMap();
+ln = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var cn = function(e, t, n, r) {
+var dn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, ln = function(e, t, n, r, i) {
+}, fn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, un, dn = class extends Qt {
+}, pn, mn = class extends tn {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), un.set(this, void 0), this.enc = r;
+		}), pn.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = T.buffer) {
-		ln(this, un, cn(this, un, "f") ?? new nn(), "f");
-		let n = await cn(this, un, "f").lock(), r;
+	async seal(e, t = w.buffer) {
+		fn(this, pn, dn(this, pn, "f") ?? new on(), "f");
+		let n = await dn(this, pn, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), T(e), T(t));
 		} catch (e) {
-			throw new it(e);
+			throw new st(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-un = /* @__PURE__ */ new WeakMap();
+pn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var fn = new Uint8Array([
+var hn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2190,11 +2205,11 @@ var fn = new Uint8Array([
 	110,
 	99,
 	101
-]), pn = new Uint8Array([
+]), gn = new Uint8Array([
 	101,
 	120,
 	112
-]), mn = new Uint8Array([
+]), _n = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2204,11 +2219,11 @@ var fn = new Uint8Array([
 	97,
 	115,
 	104
-]), hn = new Uint8Array([
+]), vn = new Uint8Array([
 	107,
 	101,
 	121
-]), gn = new Uint8Array([
+]), yn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2220,14 +2235,14 @@ var fn = new Uint8Array([
 	97,
 	115,
 	104
-]), _n = new Uint8Array([
+]), bn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), vn = new Uint8Array([
+]), xn = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2238,7 +2253,7 @@ var fn = new Uint8Array([
 	0,
 	0,
 	0
-]), yn = class extends ft {
+]), Sn = class extends ht {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2260,10 +2275,10 @@ var fn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new Qe("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new Qe("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new Qe("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(vn), this._suiteId.set(vt(this._kem.id, 2), 4), this._suiteId.set(vt(this._kdf.id, 2), 6), this._suiteId.set(vt(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new tt("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new tt("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new tt("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(xn), this._suiteId.set(xt(this._kem.id, 2), 4), this._suiteId.set(xt(this._kdf.id, 2), 6), this._suiteId.set(xt(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2277,32 +2292,32 @@ var fn = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? pt.Base : pt.Auth : e.senderKey === void 0 ? pt.Psk : pt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? gt.Base : gt.Auth : e.senderKey === void 0 ? gt.Psk : gt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? pt.Base : pt.Auth : e.senderPublicKey === void 0 ? pt.Psk : pt.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? gt.Base : gt.Auth : e.senderPublicKey === void 0 ? gt.Psk : gt.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = T.buffer) {
+	async seal(e, t, n = w.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = T.buffer) {
+	async open(e, t, n = w.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? T : Ct(n.psk.id), i = await this._kdf.labeledExtract(T, gn, r), a = n.info === void 0 ? T : Ct(n.info), o = await this._kdf.labeledExtract(T, mn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? w : Et(n.psk.id), i = await this._kdf.labeledExtract(w, yn, r), a = n.info === void 0 ? w : Et(n.info), o = await this._kdf.labeledExtract(w, _n, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? T : Ct(n.psk.key), l = this._kdf.buildLabeledIkm(_n, c), u = this._kdf.buildLabeledInfo(pn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === ht.ExportOnly) return {
+		let c = n.psk === void 0 ? w : Et(n.psk.key), l = this._kdf.buildLabeledIkm(bn, c), u = this._kdf.buildLabeledInfo(gn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === vt.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(hn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(fn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(vn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(hn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2313,28 +2328,28 @@ var fn = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new Zt(this._api, this._kdf, i.exporterSecret, n) : new dn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new en(this._api, this._kdf, i.exporterSecret, n) : new mn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new Xt(this._api, this._kdf, r.exporterSecret) : new sn(this._api, this._kdf, r);
+		return r.key === void 0 ? new $t(this._api, this._kdf, r.exporterSecret) : new un(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new Qe("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new tt("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new Qe("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new Qe("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new Qe("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new tt("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new tt("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new tt("Too long psk.id");
 		}
 	}
-}, bn = class extends Ot {
+}, Cn = class extends jt {
 	constructor() {
-		let e = new Tt(), t = new Vt(mt.DhkemP256HkdfSha256, e);
-		super(mt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Ot(), t = new Wt(_t.DhkemP256HkdfSha256, e);
+		super(_t.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: mt.DhkemP256HkdfSha256
+			value: _t.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2357,7 +2372,7 @@ var fn = new Uint8Array([
 			value: 32
 		});
 	}
-}, xn = class extends yn {}, Sn = class extends bn {}, Cn = class extends Tt {}, wn = "X25519", Tn = new Uint8Array([
+}, wn = class extends Sn {}, Tn = class extends Cn {}, En = class extends Ot {}, Dn = "X25519", On = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2374,10 +2389,10 @@ var fn = new Uint8Array([
 	34,
 	4,
 	32
-]), En = /* @__PURE__ */ (() => {
+]), kn = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), Dn = class extends ft {
+})(), An = class extends ht {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2409,22 +2424,22 @@ var fn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: wn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Tn;
+		}), this._alg = { name: Dn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = On;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !0);
+			return await this._importRawKey(T(e), !0);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2432,17 +2447,17 @@ var fn = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return bt(t.d).buffer;
+			return Ct(t.d).buffer;
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(E(e), !1);
+			return await this._importRawKey(T(e), !1);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2452,27 +2467,27 @@ var fn = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new et(e);
+			throw new rt(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(wn, !0, kt);
+			return await this._api.generateKey(Dn, !0, Mt);
 		} catch (e) {
-			throw new ct(e);
+			throw new dt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = E(e), n = await this._hkdf.labeledExtract(T, At, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, jt, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = T(e), n = await this._hkdf.labeledExtract(w, Nt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pt, w, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new st(e);
+			throw new ut(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2482,13 +2497,13 @@ var fn = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", En.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: wn,
+				let t = await this._api.importKey("raw", kn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: Dn,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new et(e);
+				throw new rt(e);
 			}
 		}
 	}
@@ -2496,11 +2511,11 @@ var fn = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: wn,
+				name: Dn,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new $e(e);
+			throw new nt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2510,26 +2525,26 @@ var fn = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== wn) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== Dn) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, kt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Mt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, kt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Mt);
 	}
-}, On = class extends Ot {
+}, jn = class extends jt {
 	constructor() {
-		let e = new Tt();
-		super(mt.DhkemX25519HkdfSha256, new Dn(e), e), Object.defineProperty(this, "id", {
+		let e = new Ot();
+		super(_t.DhkemX25519HkdfSha256, new An(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: mt.DhkemX25519HkdfSha256
+			value: _t.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2554,26 +2569,26 @@ var fn = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function D(e) {
+function E(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function kn(e) {
+function Mn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function An(e) {
+function Nn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function jn(e) {
+function Pn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2581,102 +2596,102 @@ function jn(e) {
 		return n;
 	}
 }
-function Mn(e, t) {
+function Fn(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Nn(e) {
+function In(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Pn(e, t) {
+function Ln(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, kn(n));
+			let r = await e.digest(t, Mn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Fn(n, t), kn(r));
+			let i = await e.sign("HMAC", await Rn(n, t), Mn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Fn(n, t), kn(r), kn(i));
+			return e.verify("HMAC", await Rn(n, t), Mn(r), Mn(i));
 		}
 	};
 }
-function Fn(e, t) {
-	return crypto.subtle.importKey("raw", kn(e), {
+function Rn(e, t) {
+	return crypto.subtle.importKey("raw", Mn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function In(e) {
+function zn(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(D(t), D(n));
+			let r = await e.extract(E(t), E(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(D(t), D(n), r);
+			let i = await e.expand(E(t), E(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Ln = { randomBytes(e) {
+var Bn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Rn = class extends Error {
+} }, Vn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, O = class extends Rn {
+}, D = class extends Vn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, k = class extends Rn {
+}, O = class extends Vn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, zn = class extends Rn {
+}, Hn = class extends Vn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Bn = class extends Rn {
+}, Un = class extends Vn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Vn = class extends Rn {
+}, Wn = class extends Vn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, A = class extends Rn {
+}, k = class extends Vn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Hn(e, t, n) {
+async function Gn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: D(t),
-					info: D(i)
-				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: E(t),
+					info: E(i)
+				}, E(r), a ? E(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Vn(`${e}`);
+				throw new Wn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: D(r)
-			}, D(t), i ? D(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: E(r)
+			}, E(t), i ? E(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2685,38 +2700,38 @@ async function Hn(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: D(i)
+				info: E(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(D(t), r))
+				secret: new Uint8Array(await a.export(E(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: D(a),
-					enc: D(r)
+					info: E(a),
+					enc: E(r)
 				});
-				return new Uint8Array(await o.export(D(t), i));
+				return new Uint8Array(await o.export(E(t), i));
 			} catch (e) {
-				throw new Vn(`${e}`);
+				throw new Wn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Un(t) : t;
-				return await n.kem.deserializePrivateKey(D(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Kn(t) : t;
+				return await n.kem.deserializePrivateKey(E(r));
 			} catch (e) {
-				throw new Vn(`${e}`);
+				throw new Wn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(D(e));
+				return await n.kem.deserializePublicKey(E(e));
 			} catch (e) {
-				throw new Vn(`${e}`);
+				throw new Wn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2732,11 +2747,11 @@ async function Hn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Vn(`${e}`);
+				throw new Wn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(D(e));
+			let t = await n.kem.deriveKeyPair(E(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2753,12 +2768,12 @@ async function Hn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Un(e) {
+function Kn(e) {
 	let t = 66 - e.byteLength;
-	return Mn(new Uint8Array(t), e);
+	return Fn(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var Wn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Gn = (e) => e, Kn = {
+var qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Jn = (e) => e, Yn = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2767,64 +2782,64 @@ var Wn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Gn = (e) => e, Kn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Gn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Gn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Jn(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Jn(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Gn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Gn(n), Gn(t));
+		let r = await crypto.subtle.importKey("raw", Jn(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Jn(n), Jn(t));
 	}
-}, qn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Gn(t), "AES-GCM", !1, [e]), o = {
+}, Xn = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Jn(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Gn(n),
-		additionalData: Gn(r)
+		iv: Jn(n),
+		additionalData: Jn(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Gn(i)));
-}, Jn = {
-	encrypt: qn("encrypt"),
-	decrypt: qn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, Jn(i)));
+}, Zn = {
+	encrypt: Xn("encrypt"),
+	decrypt: Xn("decrypt")
 };
-async function Yn() {
-	let e = new xn({
-		kem: new On(),
-		kdf: new Cn(),
-		aead: new Wt()
+async function Qn() {
+	let e = new wn({
+		kem: new jn(),
+		kdf: new En(),
+		aead: new qt()
 	});
 	return {
-		name: Wn,
-		kdf: In(new Cn()),
-		hash: Pn(crypto.subtle, "SHA-256"),
-		hpke: await Hn({
+		name: qn,
+		kdf: zn(new En()),
+		hash: Ln(crypto.subtle, "SHA-256"),
+		hpke: await Gn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Jn, e),
-		signature: Kn,
-		rng: Ln
+		}, Zn, e),
+		signature: Yn,
+		rng: Bn
 	};
 }
 // src/e2ee/chatkeys.ts
-var Xn = 16, Zn = 12, Qn = 1024, $n = /* @__PURE__ */ new Uint8Array();
-async function er(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Zn));
-	return b(r, await Jn.encrypt(e, r, t, n));
+var $n = 16, er = 12, tr = 1024, nr = /* @__PURE__ */ new Uint8Array();
+async function rr(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(er));
+	return y(r, await Zn.encrypt(e, r, t, n));
 }
-var tr = class {
+var ir = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= Qn) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= tr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = b(...[...this.keys].flatMap(([e, t]) => [x(e, 4), t])), n = await er(e, $n, t);
-		return t.fill(0), S(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await rr(e, nr, t);
+		return t.fill(0), x(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new Re(C(t)), i = await Jn.decrypt(e, r.take(Zn), $n, r.take(r.left));
-		for (let e = new Re(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(Xn)];
+		let r = new Be(S(t)), i = await Zn.decrypt(e, r.take(er), nr, r.take(r.left));
+		for (let e = new Be(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take($n)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2832,21 +2847,40 @@ var tr = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = x(e, 4);
-		return S(b(i, await er(r, b(i, y(t)), y(JSON.stringify(n)))));
+		let i = b(e, 4);
+		return x(y(i, await rr(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new Re(C(t)), r = n.integer(4), i = n.take(Zn), a = this.keys.get(r);
+		let n = new Be(S(t)), r = n.integer(4), i = n.take(er), a = this.keys.get(r);
 		return a ? {
-			fields: Ge(await Jn.decrypt(a, i, b(x(r, 4), y(e)), n.take(n.left))),
-			nonce: Ie(i)
+			fields: qe(await Zn.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: Re(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, nr = 3, rr = 10, ir = 3, ar = 30, or = class {
+}, ar = 3e4, or = class {
+	self;
+	requestedUntil = -Infinity;
+	admitted = null;
+	constructor(e) {
+		this.self = e;
+	}
+	grant(e) {
+		this.requestedUntil = e + ar;
+	}
+	cancel() {
+		this.requestedUntil = -Infinity;
+	}
+	noteLeft(e) {
+		this.admitted?.participant === e && (this.admitted = null);
+	}
+	admit(e, t) {
+		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
+	}
+}, sr = 3, cr = 10, lr = 3, ur = 30, dr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2856,10 +2890,10 @@ var tr = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= nr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= rr],
-				["swapped", a(ir, (t) => sr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(ar, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= sr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= cr],
+				["swapped", a(lr, (t) => fr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(ur, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2867,61 +2901,61 @@ var tr = class {
 		});
 	}
 };
-function sr({ report: { origin: e }, owner: t }) {
+function fr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: cr } = crypto;
-async function lr({ key: e }, t) {
-	return new Uint8Array(await cr.sign(e.algorithm.name === "ECDSA" ? {
+var { subtle: pr } = crypto;
+async function mr({ key: e }, t) {
+	return new Uint8Array(await pr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function ur(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function hr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: dr(),
+		jti: gr(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = S(await Le(y(r)))), i && (o.nonce = i);
+	r && (o.ath = x(await ze(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => S(y(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await lr(e, y(s)))}`;
+	}, o].map((e) => x(v(JSON.stringify(e)))).join(".");
+	return `${s}.${x(await mr(e, v(s)))}`;
 }
-function dr() {
-	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function gr() {
+	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: fr } = crypto, pr = ({ room: e, participant: t, signatureKey: n }) => b(y("sotto e2ee 1 leaf"), x(0, 1), Pe(y(e)), Pe(y(t)), Pe(n));
-async function mr(e, t, n) {
+var { subtle: _r } = crypto, vr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Ie(v(e)), Ie(v(t)), Ie(n));
+async function yr(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await hr(r, n), s = gr(i);
-		if (!o || o.jkt !== S(await Le(y(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await br(r, n), s = xr(i);
+		if (!o || o.jkt !== x(await ze(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await fr.importKey("jwk", s, c, !1, ["verify"]);
-		return await fr.verify(c, l, C(a), pr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await _r.importKey("jwk", s, c, !1, ["verify"]);
+		return await _r.verify(c, l, S(a), vr(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function hr(e, t) {
+async function br(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await fr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await fr.verify("Ed25519", t, C(i), y(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+		let t = await _r.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await _r.verify("Ed25519", t, S(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
 	}
 	return null;
 }
-function gr(e) {
+function xr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -2934,7 +2968,7 @@ function gr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
+var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	service = null;
 	provider;
 	room;
@@ -2945,7 +2979,7 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = vr;
+	retryMs = Cr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -2956,16 +2990,16 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ye(e.credential).participant
+			participant: Ze(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Ge(r).identity;
+			let t = qe(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && Fe(a.leaf.signatureKey, i) && Fe(a.credential, r) || (a = {
+			a && Le(a.leaf.signatureKey, i) && Le(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -2991,7 +3025,7 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : br);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Tr);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3000,10 +3034,10 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = vr;
+				this.retryMs = Cr;
 			} catch (e) {
 				let { code: t } = a(e);
-				v("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -3011,18 +3045,18 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, yr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, wr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - _r), i = await mr(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await mr(t, e, r.keys));
+		let r = await this.issuerSince(n - Sr), i = await yr(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await yr(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: qe(i.name),
+			name: Ye(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3037,13 +3071,13 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		}
 		return this.issuer;
 	}
-}, Sr = 4096, j = class extends Error {
+}, Dr = 4096, A = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Cr = class {
+}, Or = class {
 	mls;
 	room;
 	self;
@@ -3061,17 +3095,17 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Je(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Xe(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(Ue({
+		let t = e.create ? await this.applicant?.createGroup(Ge({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new j("handshake", "the task does not fit the group");
-		let n = wr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
+		let n = Ar(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => S(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3087,54 +3121,64 @@ var _r = 6e4, vr = 2e3, yr = 6e4, br = 864e5, xr = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new j("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(C(t)));
+		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new A("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(S(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new j("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(C(t)));
+		if (this.checkOrder(e), !this.applicant) throw new A("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(S(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new j("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new A("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(C(t)), r = Ye(n.credential);
+			let n = await this.mls.inspect(S(t)), r = Qe(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant === e && !this.isImpostor(n) && this.hooks.mayAdd(r);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get(Ye(e).participant);
-		return n !== void 0 && !Fe(n, t);
+		let n = this.signatureKeys.get(Ze(e).participant);
+		return n !== void 0 && !Le(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = We(t.groupId);
-		if (s(r, this.hooks.pin())) throw new j("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new j("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = Ke(t.groupId);
+		if (s(r, this.hooks.pin())) throw new A("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new A("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new j("impostor", "a participant has another signature key", Ye(a.credential).name);
+		if (a) throw new A("impostor", "a participant has another signature key", Ze(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: wr(t)
+			members: Ar(t)
 		};
-		for (let e of t.leaves) this.signatureKeys.set(Ye(e.credential).participant, e.signatureKey);
+		kr(this.entered, o, r);
+		for (let e of t.leaves) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function wr({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Ye(e.credential)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new j("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Sr)) throw new j("handshake", "the group is too large");
+function kr(e, { mls: t, members: n }, r) {
+	let i = t.committer === null ? void 0 : n.get(t.committer);
+	for (let [t, { participant: a, connector: o }] of n) {
+		if (!o) continue;
+		if (r === "zero-trust") throw new A("downgrade", "a Zero-Trust group has a connector");
+		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
+	}
+}
+function Ar({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, Qe(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Dr)) throw new A("handshake", "the group is too large");
 	return t;
 }
-function Tr(e, t, n, r) {
+function jr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3145,28 +3189,30 @@ function Tr(e, t, n, r) {
 			kind: "restarted",
 			name: ""
 		}] : [],
-		...a(e, t).map(({ name: e }) => ({
+		...a(e, t).map(({ name: e, connector: t }) => ({
 			at: i,
 			kind: "removed",
-			name: e
+			name: e,
+			...t && { connector: !0 }
 		})),
-		...a(t, e).map(({ name: e, participant: t }) => ({
+		...a(t, e).map(({ name: e, participant: t, connector: n }) => ({
 			at: i,
 			kind: "added",
 			name: e,
-			...!r(t) && { unlisted: !0 }
+			...!r(t) && { unlisted: !0 },
+			...n && { connector: !0 }
 		}))
 	];
 }
 // src/wire.ts
-var Er = "sotto.v1", Dr = {
+var Mr = "sotto.v1", Nr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Or = {
+}, Pr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3175,7 +3221,7 @@ var Er = "sotto.v1", Dr = {
 	slow: 4002,
 	removed: 4003,
 	expired: 4004
-}, kr = 4096, Ar = class {
+}, Fr = 4096, Ir = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3202,7 +3248,7 @@ var Er = "sotto.v1", Dr = {
 		return n && {
 			...e,
 			text: n.text,
-			name: qe(String(n.name ?? ""))
+			name: Ye(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3232,8 +3278,8 @@ var Er = "sotto.v1", Dr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (y(t).length > Dr.chatBytes) throw new i("too_large");
-		if (Ke(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Nr.chatBytes) throw new i("too_large");
+		if (Je(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3253,12 +3299,12 @@ var Er = "sotto.v1", Dr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > kr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Fr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Ke(o.slice(0, Dr.chatBytes))
+			text: Je(o.slice(0, Nr.chatBytes))
 		});
 	}
-}, jr = 15e3, Mr = class {
+}, Lr = 15e3, Rr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3267,7 +3313,7 @@ var Er = "sotto.v1", Dr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > jr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Lr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3279,9 +3325,9 @@ var Er = "sotto.v1", Dr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= jr : t - n <= jr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Lr : t - n <= Lr;
 	}
-}, Nr = class {
+}, zr = class {
 	messages;
 	send;
 	state;
@@ -3310,7 +3356,7 @@ var Er = "sotto.v1", Dr = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => v("message dropped", String(e)));
+		}).catch((e) => _("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -3347,7 +3393,7 @@ var Er = "sotto.v1", Dr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Pr = 5e3, Fr = 1e3, Ir = class {
+}, Br = 5e3, Vr = 1e3, Hr = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3366,7 +3412,7 @@ var Er = "sotto.v1", Dr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Fr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Vr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3375,7 +3421,7 @@ var Er = "sotto.v1", Dr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Pr);
+		}, Br);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3391,23 +3437,24 @@ var Er = "sotto.v1", Dr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Lr = 6e4, Rr = 15e3, zr = 5e3, Br = 1e3, Vr = [
+}, Ur = 6e4, Wr = 15e3, Gr = 5e3, Kr = 1e3, qr = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording"
-], Hr = /* @__PURE__ */ new Uint8Array(), Ur = (e) => e.exportSecret("sotto chat history 1", Hr, 16), Wr = class {
+], Jr = /* @__PURE__ */ new Uint8Array(), Yr = (e) => e.exportSecret("sotto chat history 1", Jr, 16), Xr = class {
 	frames;
 	text;
+	consent;
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
-	chatKeys = new tr();
-	rosterWatch = new Mr();
-	frameWatch = new or();
+	chatKeys = new ir();
+	rosterWatch = new Rr();
+	frameWatch = new dr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3416,10 +3463,10 @@ var Er = "sotto.v1", Dr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new or(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Ir(this.frames, () => this.publish()), this.identities = new xr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Cr(e.mls, n, {
+		}), this.transitions = new Hr(this.frames, () => this.publish()), this.identities = new Er(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Or(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3429,35 +3476,29 @@ var Er = "sotto.v1", Dr = {
 				participant: r,
 				signatureKey: e
 			}).catch(() => null),
-			mayAdd: (e) => {
-				let t = this.rosterWatch.knows(e.participant, performance.now());
-				return t || this.alarm({
-					kind: "hidden",
-					name: e.name
-				}), t;
-			},
+			mayAdd: (e) => this.mayAdd(e),
 			refusedImpostor: ({ name: e }) => this.alarm({
 				kind: "impostor",
 				name: e
 			})
 		});
-		let o = new Ar(this.chatKeys, {
+		let o = new Ir(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Nr(o, a.request, () => t.get());
+		this.text = new zr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Br), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), Kr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
 	}
 	handle(e) {
 		switch (e.type) {
-			case "left": return e.reason !== "moved" && this.rosterWatch.noteDeparture(e.participant, performance.now()), this.noteRoster();
+			case "left": return this.enqueue(async () => this.consent.noteLeft(e.participant)), e.reason !== "moved" && this.rosterWatch.noteDeparture(e.participant, performance.now()), this.noteRoster();
 			case "joined":
 			case "updated":
 			case "moved":
@@ -3473,7 +3514,7 @@ var Er = "sotto.v1", Dr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), zr);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Gr);
 				return;
 		}
 	}
@@ -3484,7 +3525,7 @@ var Er = "sotto.v1", Dr = {
 			if (!t) throw new i("e2ee_no_key");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", y(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
 			};
 		});
 		return this.queue = t.catch(() => void 0), t;
@@ -3504,7 +3545,7 @@ var Er = "sotto.v1", Dr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			v("e2ee failed", String(e)), this.alarm(e instanceof j ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof A ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3514,10 +3555,10 @@ var Er = "sotto.v1", Dr = {
 		}).then(() => this.publish());
 	}
 	send(e) {
-		e.catch((e) => v("e2ee request refused", a(e).code));
+		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new j("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new A("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3527,12 +3568,19 @@ var Er = "sotto.v1", Dr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: Gr(e),
+			causes: Zr(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
 	async raisePin(e) {
 		s(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
+	}
+	mayAdd(e) {
+		let t = performance.now(), n = this.store.get().people.some((t) => t.id === e.participant && t.connector), r = null;
+		return this.rosterWatch.knows(e.participant, t) ? e.connector && this.pin === "zero-trust" ? r = "downgrade" : (e.connector || n) && !this.consent.admit(e, t) && (r = "connector") : r = "hidden", r && this.alarm({
+			kind: r,
+			name: e.name
+		}), !r;
 	}
 	async offerKeyPackage() {
 		let e = await this.membership.apply();
@@ -3540,12 +3588,12 @@ var Er = "sotto.v1", Dr = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: S(t),
-			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Ur(r)) : ""
+			commit: x(t),
+			welcome: n ? x(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await Yr(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Lr;
+			let n = { ...a }, r = Ur;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3561,19 +3609,19 @@ var Er = "sotto.v1", Dr = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof j && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Hr, 16)), n && await this.chatKeys.unwrap(await Ur(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Jr, 16)), n && await this.chatKeys.unwrap(await Yr(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Hr, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Jr, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
-		}), v("e2ee epoch", e);
+		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Tr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: jr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3582,7 +3630,7 @@ var Er = "sotto.v1", Dr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Rr;
+		let t = performance.now() + Wr;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3622,7 +3670,7 @@ var Er = "sotto.v1", Dr = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? Xe(e.mls.authenticator) : "",
+			code: e ? $e(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3630,7 +3678,7 @@ var Er = "sotto.v1", Dr = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		v("e2ee alarm", e.kind), this.update({ alarm: e });
+		_("e2ee alarm", e.kind), this.update({ alarm: e });
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -3639,49 +3687,49 @@ var Er = "sotto.v1", Dr = {
 		});
 	}
 };
-function Gr({ fallback: e }) {
+function Zr({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Vr.find((t) => t === e?.kind) ?? "policy",
+		kind: qr.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var Kr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", qr = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Kr], { type: "text/javascript;charset=utf-8" });
-function Jr(e) {
+var Qr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", $r = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Qr], { type: "text/javascript;charset=utf-8" });
+function ei(e) {
 	let t;
 	try {
-		if (t = qr && (self.URL || self.webkitURL).createObjectURL(qr), !t) throw "";
+		if (t = $r && (self.URL || self.webkitURL).createObjectURL($r), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Kr), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Qr), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var Yr = 1e4, Xr = { encodedInsertableStreams: !0 };
-function Zr(e) {
-	return new $r(e);
+var ti = 1e4, ni = { encodedInsertableStreams: !0 };
+function ri(e) {
+	return new ai(e);
 }
-async function Qr() {
+async function ii() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new Jr();
+		e = new ei();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), Yr), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), ti), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var $r = class {
+var ai = class {
 	hooks;
-	worker = new Jr();
+	worker = new ei();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3740,18 +3788,18 @@ var $r = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ei(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && oi(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function ei(e) {
+async function oi(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function M(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3760,7 +3808,7 @@ function M(e, t) {
 		}
 	};
 }
-function N(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3780,7 +3828,7 @@ function N(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function P(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3789,13 +3837,13 @@ function P(e, t) {
 		}
 	};
 }
-function F(e, t) {
-	return ni(e, t, (e, t) => t);
+function P(e, t) {
+	return ci(e, t, (e, t) => t);
 }
-function ti(e, t) {
+function si(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ni(e, t, n) {
+function ci(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3807,23 +3855,23 @@ function ni(e, t, n) {
 		}
 	};
 }
-function ri(e) {
+function li(e) {
 	return () => [e, 0];
 }
-function ii() {
+function ui() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function I(e) {
+function F(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function L(e, t) {
+function I(e, t) {
 	return (n) => e(t(n));
 }
-function R(e, t) {
+function L(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3835,17 +3883,17 @@ function R(e, t) {
 		return [i, a];
 	};
 }
-function ai(e) {
-	return (t) => R(e, (e) => e)(t);
+function di(e) {
+	return (t) => L(e, (e) => e)(t);
 }
-var oi = [0, () => {}], si = (e) => [1, (t, n) => {
+var fi = [0, () => {}], pi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], ci = (e, t) => {
+}], mi = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, z = (e) => [2, (t, n) => {
+}, R = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], li = (e, t) => {
+}], z = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -3854,16 +3902,16 @@ var oi = [0, () => {}], si = (e) => [1, (t, n) => {
 	}
 }, B = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], ui = (e, t) => {
+}], hi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, di = (e) => [8, (t, n) => {
+}, gi = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], fi = (e, t) => {
+}], _i = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -3871,12 +3919,12 @@ var oi = [0, () => {}], si = (e) => [1, (t, n) => {
 		return;
 	}
 }, V = (e) => {
-	let [t, n] = pi(e.length);
+	let [t, n] = vi(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function pi(e) {
+function vi(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3888,35 +3936,35 @@ function pi(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new k("Length too large to encode (max is 2^30 - 1)");
+	throw new O("Length too large to encode (max is 2^30 - 1)");
 }
-function mi(e, t = 0) {
-	if (t >= e.length) throw new k("Offset beyond buffer");
+function yi(e, t = 0) {
+	if (t >= e.length) throw new O("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new k("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new O("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new k("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new O("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new k("8-byte length not supported in this implementation");
+	throw new O("8-byte length not supported in this implementation");
 }
 var H = (e, t) => {
-	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = mi(e, t), i = r + n;
-	if (t + i > e.length) throw new k("Data length exceeds buffer");
+	if (t >= e.length) throw new O("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = yi(e, t), i = r + n;
+	if (t + i > e.length) throw new O("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function U(e) {
@@ -3928,7 +3976,7 @@ function U(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = pi(n);
+		let [i, a] = vi(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -3948,42 +3996,42 @@ function W(e) {
 		return [s, a];
 	};
 }
-function hi(e) {
-	return R([U(R([L(V, jn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
-function gi(e) {
-	return M(W(N([M(H, An), e], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function _i(e, t) {
-	return L(U(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
-}
-function vi(e, t) {
-	return M(W(N([e, t], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function yi(e) {
-	return L(U(R([di, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function bi(e) {
-	return M(W(N([fi, e], (e, t) => [e, t])), (e) => new Map(e));
+	return L([U(L([I(V, Pn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-// node_modules/ts-mls/dist/src/crypto/hash.js
-function xi(e, t, n) {
-	return n.digest(Si(e, t));
+function xi(e) {
+	return j(W(M([j(H, Nn), e], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
 }
 function Si(e, t) {
+	return I(U(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Ci(e, t) {
+	return j(W(M([e, t], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
+}
+function wi(e) {
+	return I(U(L([gi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Ti(e) {
+	return j(W(M([_i, e], (e, t) => [e, t])), (e) => new Map(e));
+}
+// node_modules/ts-mls/dist/src/crypto/hash.js
+function Ei(e, t, n) {
+	return n.digest(Di(e, t));
+}
+function Di(e, t) {
 	let n = new TextEncoder().encode(e);
-	return I(ai([V, V]))([n, t]);
+	return F(di([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Ci(e) {
+function Oi(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -3996,9 +4044,9 @@ function Ci(e) {
 		}];
 	};
 }
-function wi(e) {
+function ki(e) {
 	return (t, n) => {
-		if (ci(t, n)?.[0] == 1) {
+		if (mi(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4006,29 +4054,29 @@ function wi(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Ti(e) {
-	return (t) => Object.values(e).includes(t) ? Ei(e)[t] : void 0;
+function Ai(e) {
+	return (t) => Object.values(e).includes(t) ? ji(e)[t] : void 0;
 }
-function Ei(e) {
+function ji(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Di(e) {
+function Mi(e) {
 	return (t) => {
-		let n = Ti(e)(t);
+		let n = Ai(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Oi(e) {
+function Ni(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var ki = {
+var Pi = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4048,13 +4096,13 @@ var ki = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Ai = L(z, Oi(ki)), ji = P(li, Di(ki)), Mi = {
+}, Fi = I(R, Ni(Pi)), Ii = N(z, Mi(Pi)), Li = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Ni = L(z, (e) => Mi[e]), Pi = P(li, Ti(Mi));
+}, Ri = I(R, (e) => Li[e]), zi = N(z, Ai(Li));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function G(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4063,210 +4111,210 @@ function G(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Fi = (e) => typeof e == "number" ? z(e) : Ni(e), Ii = ti(Pi, li), Li = R([Fi, V], (e) => [e.extensionType, e.extensionData]), Ri = N([Ii, H], (e, t) => ({
+var Bi = (e) => typeof e == "number" ? R(e) : Ri(e), Vi = si(zi, z), Hi = L([Bi, V], (e) => [e.extensionType, e.extensionData]), Ui = M([Vi, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function zi(e, t) {
+function Wi(e, t) {
 	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
 }
-function Bi(e, t) {
-	return e.length === t.length && e.every((e, n) => zi(e, t[n]));
+function Gi(e, t) {
+	return e.length === t.length && e.every((e, n) => Wi(e, t[n]));
 }
-function Vi(e, t) {
-	return e.filter((e) => !Hi(e.extensionType)).every((e) => t.extensions.includes(Ui(e.extensionType)));
+function Ki(e, t) {
+	return e.filter((e) => !qi(e.extensionType)).every((e) => t.extensions.includes(Ji(e.extensionType)));
 }
-function Hi(e) {
+function qi(e) {
 	return typeof e != "number";
 }
-function Ui(e) {
-	return typeof e == "number" ? e : Mi[e];
+function Ji(e) {
+	return typeof e == "number" ? e : Li[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Wi(e, t, n, r) {
-	return r.sign(e, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Yi(e, t, n, r) {
+	return r.sign(e, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Gi(e, t, n, r, i) {
-	return i.verify(e, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Xi(e, t, n, r, i) {
+	return i.verify(e, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Ki = { mls10: 1 }, qi = L(z, (e) => Ki[e]), Ji = P(li, Ti(Ki)), Yi = {
+var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	basic: 1,
 	x509: 2
-}, Xi = L(z, Oi(Yi)), Zi = P(li, Di(Yi)), Qi = R([
-	U(qi),
-	U(Ai),
-	U(z),
-	U(z),
-	U(Xi)
+}, ta = I(R, Ni(ea)), na = N(z, Mi(ea)), ra = L([
+	U(Qi),
+	U(Fi),
+	U(R),
+	U(R),
+	U(ta)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), $i = N([
-	W(Ji),
-	W(ji),
-	W(li),
-	W(li),
-	W(Zi)
+]), ia = M([
+	W($i),
+	W(Ii),
+	W(z),
+	W(z),
+	W(na)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), ea = R([Xi, V], (e) => [e.credentialType, e.identity]), ta = R([Xi, U(V)], (e) => [e.credentialType, e.certificates]), na = R([Xi, V], (e) => [e.credentialType, e.data]), ra = (e) => {
+})), aa = L([ta, V], (e) => [e.credentialType, e.identity]), oa = L([ta, U(V)], (e) => [e.credentialType, e.certificates]), sa = L([ta, V], (e) => [e.credentialType, e.data]), ca = (e) => {
 	switch (e.credentialType) {
-		case "basic": return ea(e);
-		case "x509": return ta(e);
-		default: return na(e);
+		case "basic": return aa(e);
+		case "x509": return oa(e);
+		default: return sa(e);
 	}
-}, ia = M(H, (e) => ({
+}, la = j(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), aa = M(W(H), (e) => ({
+})), ua = j(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), oa = F(Zi, (e) => {
+})), da = P(na, (e) => {
 	switch (e) {
-		case "basic": return ia;
-		case "x509": return aa;
+		case "basic": return la;
+		case "x509": return ua;
 	}
-}), sa = {
+}), fa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, ca = L(si, (e) => sa[e]), la = P(ci, Ti(sa)), ua = R([di, di], (e) => [e.notBefore, e.notAfter]), da = N([fi, fi], (e, t) => ({
+}, pa = I(pi, (e) => fa[e]), ma = N(mi, Ai(fa)), ha = L([gi, gi], (e) => [e.notBefore, e.notAfter]), ga = M([_i, _i], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), fa = {
+})), _a = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, pa = R([
+}, va = L([
 	V,
 	V,
-	ra,
-	Qi
+	ca,
+	ra
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ma = N([
+]), ya = M([
 	H,
 	H,
-	oa,
-	$i
+	da,
+	ia
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), ha = R([
-	ca,
-	ua,
-	U(Li)
+})), ba = L([
+	pa,
+	ha,
+	U(Hi)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), ga = R([ca, U(Li)], (e) => [e.leafNodeSource, e.extensions]), _a = R([
-	ca,
+]), xa = L([pa, U(Hi)], (e) => [e.leafNodeSource, e.extensions]), Sa = L([
+	pa,
 	V,
-	U(Li)
+	U(Hi)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), va = (e) => {
+]), Ca = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ha(e);
-		case "update": return ga(e);
-		case "commit": return _a(e);
+		case "key_package": return ba(e);
+		case "update": return xa(e);
+		case "commit": return Sa(e);
 	}
-}, ya = N([da, W(Ri)], (e, t) => ({
+}, wa = M([ga, W(Ui)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), ba = M(W(Ri), (e) => ({
+})), Ta = j(W(Ui), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), xa = N([H, W(Ri)], (e, t) => ({
+})), Ea = M([H, W(Ui)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Sa = F(la, (e) => {
+})), Da = P(ma, (e) => {
 	switch (e) {
-		case "key_package": return ya;
-		case "update": return ba;
-		case "commit": return xa;
+		case "key_package": return wa;
+		case "update": return Ta;
+		case "commit": return Ea;
 	}
-}), Ca = R([
-	ga,
+}), Oa = L([
+	xa,
 	V,
 	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), wa = R([
-	_a,
+]), ka = L([
+	Sa,
 	V,
 	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ta = (e) => {
+]), Aa = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ha(e);
-		case "update": return Ca(e);
-		case "commit": return wa(e);
+		case "key_package": return ba(e);
+		case "update": return Oa(e);
+		case "commit": return ka(e);
 	}
-}, Ea = N([
-	ba,
+}, ja = M([
+	Ta,
 	H,
-	ui
+	hi
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Da = N([
-	xa,
+})), Ma = M([
+	Ea,
 	H,
-	ui
+	hi
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-F(la, (e) => {
+P(ma, (e) => {
 	switch (e) {
-		case "key_package": return ya;
-		case "update": return Ea;
-		case "commit": return Da;
+		case "key_package": return wa;
+		case "update": return ja;
+		case "commit": return Ma;
 	}
 });
-var Oa = R([pa, Ta], (e) => [e, e]), ka = R([
-	pa,
+var Na = L([va, Aa], (e) => [e, e]), Pa = L([
 	va,
+	Ca,
 	V
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Aa = N([
-	ma,
-	Sa,
+]), Fa = M([
+	ya,
+	Da,
 	H
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), ja = P(Aa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ma = P(Aa, (e) => e.leafNodeSource === "commit" ? e : void 0), Na = P(Aa, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Pa(e, t, n) {
+})), Ia = N(Fa, (e) => e.leafNodeSource === "key_package" ? e : void 0), La = N(Fa, (e) => e.leafNodeSource === "commit" ? e : void 0), Ra = N(Fa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function za(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4286,66 +4334,66 @@ function Pa(e, t, n) {
 		};
 	}
 }
-async function Fa(e, t, n) {
+async function Ba(e, t, n) {
 	return {
 		...e,
-		signature: await Wi(t, "LeafNodeTBS", I(Oa)(e), n)
+		signature: await Yi(t, "LeafNodeTBS", F(Na)(e), n)
 	};
 }
-async function Ia(e, t, n) {
+async function Va(e, t, n) {
 	return {
 		...e,
-		signature: await Wi(t, "LeafNodeTBS", I(Oa)(e), n)
+		signature: await Yi(t, "LeafNodeTBS", F(Na)(e), n)
 	};
 }
-function La(e, t, n, r) {
-	return Gi(e.signaturePublicKey, "LeafNodeTBS", I(Oa)(Pa(e, t, n)), e.signature, r);
+function Ha(e, t, n, r) {
+	return Xi(e.signaturePublicKey, "LeafNodeTBS", F(Na)(za(e, t, n)), e.signature, r);
 }
-function Ra(e, t) {
-	return Gi(e.signaturePublicKey, "LeafNodeTBS", I(Oa)(e), e.signature, t);
+function Ua(e, t) {
+	return Xi(e.signaturePublicKey, "LeafNodeTBS", F(Na)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var za = R([
-	qi,
-	Ai,
+var Wa = L([
+	Qi,
+	Fi,
 	V,
-	ka,
-	U(Li)
+	Pa,
+	U(Hi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ba = N([
-	Ji,
-	ji,
+]), Ga = M([
+	$i,
+	Ii,
 	H,
-	ja,
-	W(Ri)
+	Ia,
+	W(Ui)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Va = R([za, V], (e) => [e, e.signature]), Ha = N([Ba, H], (e, t) => ({
+})), Ka = L([Wa, V], (e) => [e, e.signature]), qa = M([Ga, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Ua(e, t, n) {
+async function Ja(e, t, n) {
 	return {
 		...e,
-		signature: await Wi(t, "KeyPackageTBS", I(za)(e), n)
+		signature: await Yi(t, "KeyPackageTBS", F(Wa)(e), n)
 	};
 }
-async function Wa(e, t) {
-	return Gi(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(za)(e), e.signature, t);
+async function Ya(e, t) {
+	return Xi(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(Wa)(e), e.signature, t);
 }
-function Ga(e, t) {
-	return xi("MLS 1.0 KeyPackage Reference", I(Va)(e), t);
+function Xa(e, t) {
+	return Ei("MLS 1.0 KeyPackage Reference", F(Ka)(e), t);
 }
-async function Ka(e, t, n, r, i, a, o) {
+async function Za(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4360,11 +4408,11 @@ async function Ka(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Ua({
+		publicPackage: await Ja({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Ia(u, i.signKey, a.signature),
+			leafNode: await Va(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
@@ -4372,8 +4420,8 @@ async function Ka(e, t, n, r, i, a, o) {
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
 function K(e, t, n, r, i) {
-	return i.expand(e, I(ai([
-		z,
+	return i.expand(e, F(di([
+		R,
 		V,
 		V
 	]))([
@@ -4385,73 +4433,73 @@ function K(e, t, n, r, i) {
 async function q(e, t, n) {
 	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function qa(e, t, n, r, i) {
-	return K(e, t, I(B)(n), r, i);
+async function Qa(e, t, n, r, i) {
+	return K(e, t, F(B)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var Ja = {
+var $a = {
 	external: 1,
 	resumption: 2
-}, Ya = L(si, (e) => Ja[e]), Xa = P(ci, Ti(Ja)), Za = {
+}, eo = I(pi, (e) => $a[e]), to = N(mi, Ai($a)), no = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, Qa = L(si, (e) => Za[e]), $a = P(ci, Ti(Za)), eo = R([Ya, V], (e) => [e.psktype, e.pskId]), to = R([
-	Ya,
-	Qa,
+}, ro = I(pi, (e) => no[e]), io = N(mi, Ai(no)), ao = L([eo, V], (e) => [e.psktype, e.pskId]), oo = L([
+	eo,
+	ro,
 	V,
-	di
+	gi
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), no = N([
-	$a,
+]), so = M([
+	io,
 	H,
-	fi
+	_i
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), ro = (e) => {
+})), co = (e) => {
 	switch (e.psktype) {
-		case "external": return eo(e);
-		case "resumption": return to(e);
+		case "external": return ao(e);
+		case "resumption": return oo(e);
 	}
-}, io = F(Xa, (e) => {
+}, lo = P(to, (e) => {
 	switch (e) {
-		case "external": return M(H, (t) => ({
+		case "external": return j(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return M(no, (t) => ({
+		case "resumption": return j(so, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), ao = R([ro, V], (e) => [e, e.pskNonce]), oo = N([io, H], (e, t) => ({
+}), uo = L([co, V], (e) => [e, e.pskNonce]), fo = M([lo, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), so = R([
-	ao,
-	z,
-	z
+})), po = L([
+	uo,
+	R,
+	R
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function co(e, t, n, r, i, a) {
+async function mo(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", I(so)({
+	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", F(po)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var lo = {
+var ho = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4459,111 +4507,111 @@ var lo = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, uo = L(z, (e) => lo[e]), fo = P(li, Ti(lo)), po = L(Va, (e) => e.keyPackage), mo = M(Ha, (e) => ({ keyPackage: e })), ho = L(ka, (e) => e.leafNode), go = M(Na, (e) => ({ leafNode: e })), _o = L(B, (e) => e.removed), vo = M(ui, (e) => ({ removed: e })), yo = L(ao, (e) => e.preSharedKeyId), bo = M(oo, (e) => ({ preSharedKeyId: e })), xo = R([
+}, go = I(R, (e) => ho[e]), _o = N(z, Ai(ho)), vo = I(Ka, (e) => e.keyPackage), yo = j(qa, (e) => ({ keyPackage: e })), bo = I(Pa, (e) => e.leafNode), xo = j(Ra, (e) => ({ leafNode: e })), So = I(B, (e) => e.removed), Co = j(hi, (e) => ({ removed: e })), wo = I(uo, (e) => e.preSharedKeyId), To = j(fo, (e) => ({ preSharedKeyId: e })), Eo = L([
 	V,
-	qi,
-	Ai,
-	U(Li)
+	Qi,
+	Fi,
+	U(Hi)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), So = N([
+]), Do = M([
 	H,
-	Ji,
-	ji,
-	W(Ri)
+	$i,
+	Ii,
+	W(Ui)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Co = L(V, (e) => e.kemOutput), wo = M(H, (e) => ({ kemOutput: e })), To = L(U(Li), (e) => e.extensions), Eo = M(W(Ri), (e) => ({ extensions: e })), Do = R([uo, po], (e) => [e.proposalType, e.add]), Oo = R([uo, ho], (e) => [e.proposalType, e.update]), ko = R([uo, _o], (e) => [e.proposalType, e.remove]), Ao = R([uo, yo], (e) => [e.proposalType, e.psk]), jo = R([uo, xo], (e) => [e.proposalType, e.reinit]), Mo = R([uo, Co], (e) => [e.proposalType, e.externalInit]), No = R([uo, To], (e) => [e.proposalType, e.groupContextExtensions]), Po = R([z, V], (e) => [e.proposalType, e.proposalData]), Fo = (e) => {
+})), Oo = I(V, (e) => e.kemOutput), ko = j(H, (e) => ({ kemOutput: e })), Ao = I(U(Hi), (e) => e.extensions), jo = j(W(Ui), (e) => ({ extensions: e })), Mo = L([go, vo], (e) => [e.proposalType, e.add]), No = L([go, bo], (e) => [e.proposalType, e.update]), Po = L([go, So], (e) => [e.proposalType, e.remove]), Fo = L([go, wo], (e) => [e.proposalType, e.psk]), Io = L([go, Eo], (e) => [e.proposalType, e.reinit]), Lo = L([go, Oo], (e) => [e.proposalType, e.externalInit]), Ro = L([go, Ao], (e) => [e.proposalType, e.groupContextExtensions]), zo = L([R, V], (e) => [e.proposalType, e.proposalData]), Bo = (e) => {
 	switch (e.proposalType) {
-		case "add": return Do(e);
-		case "update": return Oo(e);
-		case "remove": return ko(e);
-		case "psk": return Ao(e);
-		case "reinit": return jo(e);
-		case "external_init": return Mo(e);
-		case "group_context_extensions": return No(e);
-		default: return Po(e);
+		case "add": return Mo(e);
+		case "update": return No(e);
+		case "remove": return Po(e);
+		case "psk": return Fo(e);
+		case "reinit": return Io(e);
+		case "external_init": return Lo(e);
+		case "group_context_extensions": return Ro(e);
+		default: return zo(e);
 	}
-}, Io = M(mo, (e) => ({
+}, Vo = j(yo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Lo = M(go, (e) => ({
+})), Ho = j(xo, (e) => ({
 	proposalType: "update",
 	update: e
-})), Ro = M(vo, (e) => ({
+})), Uo = j(Co, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), zo = M(bo, (e) => ({
+})), Wo = j(To, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Bo = M(So, (e) => ({
+})), Go = j(Do, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Vo = M(wo, (e) => ({
+})), Ko = j(ko, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Ho = M(Eo, (e) => ({
+})), qo = j(jo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Uo(e) {
-	return M(H, (t) => ({
+function Jo(e) {
+	return j(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Wo = ti(F(fo, (e) => {
+var Yo = si(P(_o, (e) => {
 	switch (e) {
-		case "add": return Io;
-		case "update": return Lo;
-		case "remove": return Ro;
-		case "psk": return zo;
-		case "reinit": return Bo;
-		case "external_init": return Vo;
-		case "group_context_extensions": return Ho;
+		case "add": return Vo;
+		case "update": return Ho;
+		case "remove": return Uo;
+		case "psk": return Wo;
+		case "reinit": return Go;
+		case "external_init": return Ko;
+		case "group_context_extensions": return qo;
 	}
-}), F(li, (e) => Uo(e))), Go = {
+}), P(z, (e) => Jo(e))), Xo = {
 	proposal: 1,
 	reference: 2
-}, Ko = L(si, (e) => Go[e]), qo = P(ci, Ti(Go)), Jo = R([Ko, Fo], (e) => [e.proposalOrRefType, e.proposal]), Yo = R([Ko, V], (e) => [e.proposalOrRefType, e.reference]), Xo = (e) => {
+}, Zo = I(pi, (e) => Xo[e]), Qo = N(mi, Ai(Xo)), $o = L([Zo, Bo], (e) => [e.proposalOrRefType, e.proposal]), es = L([Zo, V], (e) => [e.proposalOrRefType, e.reference]), ts = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return Jo(e);
-		case "reference": return Yo(e);
+		case "proposal": return $o(e);
+		case "reference": return es(e);
 	}
-}, Zo = F(qo, (e) => {
+}, ns = P(Qo, (e) => {
 	switch (e) {
-		case "proposal": return M(Wo, (t) => ({
+		case "proposal": return j(Yo, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return M(H, (t) => ({
+		case "reference": return j(H, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function Qo(e, t, n, r, i) {
-	return i.seal(e, r, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function rs(e, t, n, r, i) {
+	return i.seal(e, r, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function $o(e, t, n, r, i, a) {
-	return a.open(e, r, i, I(ai([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function is(e, t, n, r, i, a) {
+	return a.open(e, r, i, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var es = R([
-	qi,
-	Ai,
+var as = L([
+	Qi,
+	Fi,
 	V,
-	di,
+	gi,
 	V,
 	V,
-	U(Li)
+	U(Hi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4572,14 +4620,14 @@ var es = R([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), ts = N([
-	Ji,
-	ji,
+]), os = M([
+	$i,
+	Ii,
 	H,
-	fi,
+	_i,
 	H,
 	H,
-	W(Ri)
+	W(Ui)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4589,18 +4637,18 @@ var es = R([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function ns(e, t, n, r) {
+async function ss(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return K(await n.extract(t, i), "epoch", I(es)(e), n.size, n);
+	return K(await n.extract(t, i), "epoch", F(as)(e), n.size, n);
 }
-async function rs(e, t, n, r) {
-	return K(await r.extract(t, n), "joiner", I(es)(e), r.size, r);
+async function cs(e, t, n, r) {
+	return K(await r.extract(t, n), "joiner", F(as)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var is = {
+var ls = {
 	leaf: 1,
 	parent: 2
-}, as = L(si, (e) => is[e]), os = P(ci, Ti(is)), ss = R([
+}, us = I(pi, (e) => ls[e]), ds = N(mi, Ai(ls)), fs = L([
 	V,
 	V,
 	U(B)
@@ -4608,10 +4656,10 @@ var is = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), cs = N([
+]), ps = M([
 	H,
 	H,
-	W(ui)
+	W(hi)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4624,123 +4672,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function ls(e) {
+function ms(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function us(e) {
+function hs(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function ds(e) {
+function gs(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function fs(e) {
+function _s(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function ps(e) {
+function vs(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function ms(e) {
-	return J((1 << ls(e)) - 1);
+function ys(e) {
+	return J((1 << ms(e)) - 1);
 }
-function hs(e) {
-	return ms(ps(e));
+function bs(e) {
+	return ys(vs(e));
 }
-function gs(e) {
-	let t = us(e);
-	if (t === 0) throw new A("leaf node has no children");
+function xs(e) {
+	let t = hs(e);
+	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function _s(e) {
-	let t = us(e);
-	if (t === 0) throw new A("leaf node has no children");
+function Ss(e) {
+	let t = hs(e);
+	if (t === 0) throw new k("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function vs(e, t) {
-	if (e === hs(t)) throw new A("root node has no parent");
-	let n = us(e), r = e >> n + 1 & 1;
+function Cs(e, t) {
+	if (e === bs(t)) throw new k("root node has no parent");
+	let n = hs(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function ys(e, t) {
-	let n = vs(e, t);
-	return e < n ? _s(n) : gs(n);
+function ws(e, t) {
+	let n = Cs(e, t);
+	return e < n ? Ss(n) : xs(n);
 }
-function bs(e, t) {
-	let n = hs(t);
+function Ts(e, t) {
+	let n = bs(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = vs(e, t), r.push(e);
+	for (; e !== n;) e = Cs(e, t), r.push(e);
 	return r;
 }
-function xs(e, t) {
-	if (e === hs(t)) return [];
-	let n = bs(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => ys(e, t));
+function Es(e, t) {
+	if (e === bs(t)) return [];
+	let n = Ts(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => ws(e, t));
 }
-function Ss(e, t, n) {
-	return bs(e, Z(n)).includes(t);
+function Ds(e, t, n) {
+	return Ts(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Cs = (e) => {
+var Os = (e) => {
 	switch (e.nodeType) {
-		case "parent": return R([as, ss], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return R([as, ka], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return L([us, fs], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return L([us, Pa], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, ws = F(os, (e) => {
+}, ks = P(ds, (e) => {
 	switch (e) {
-		case "parent": return M(cs, (t) => ({
+		case "parent": return j(ps, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return M(Aa, (t) => ({
+		case "leaf": return j(Fa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Ts(e) {
+function As(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Es(e) {
-	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = Ds(e.length), n = e.slice();
+function js(e) {
+	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
+	let t = Ms(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ds(e) {
+function Ms(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Os(e) {
+function Ns(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var ks = L(U(Ci(Cs)), Os), As = M(W(wi(ws)), Es);
-function js(e) {
-	let t = e.findIndex((e, t) => e === void 0 && ds(J(t)));
+var Ps = I(U(Oi(Os)), Ns), Fs = j(W(ki(ks)), js);
+function Is(e) {
+	let t = e.findIndex((e, t) => e === void 0 && gs(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function Ms(e) {
-	let t = js(e);
+function Ls(e) {
+	let t = Is(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function Ns(e, t) {
+function Rs(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -4752,10 +4800,10 @@ function Ns(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Ps(e, t) {
-	let n = js(e);
-	if (n === void 0) return Ns(e, t);
-	let r = fs(n), i = bs(n, Z(e.length)), a = e.slice();
+function zs(e, t) {
+	let n = Is(e);
+	if (n === void 0) return Rs(e, t);
+	let r = _s(n), i = Ts(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4774,53 +4822,53 @@ function Ps(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Fs(e, t, n) {
-	let r = X(n), i = bs(r, Z(e.length)), a = e.slice();
+function Bs(e, t, n) {
+	let r = X(n), i = Ts(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Is(e, t) {
-	let n = X(t), r = bs(n, Z(e.length)), i = e.slice();
+function Vs(e, t) {
+	let n = X(t), r = Ts(n, Z(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Ls(i);
+	return i[n] = void 0, Hs(i);
 }
-function Ls(e) {
-	return Es(Os(e));
+function Hs(e) {
+	return js(Ns(e));
 }
-function Rs(e, t) {
+function Us(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (ds(t)) return [];
-		let n = gs(t), r = _s(t), i = Rs(e, n), a = Rs(e, r);
+		if (gs(t)) return [];
+		let n = xs(t), r = Ss(t), i = Us(e, n), a = Us(e, r);
 		return [...i, ...a];
 	}
-	return ds(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+	return gs(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
 }
-function zs(e, t) {
-	let n = X(e), r = fs(J(t.length)), i = xs(n, r);
-	return bs(n, r).filter((e, n) => Rs(t, i[n]).length !== 0);
+function Ws(e, t) {
+	let n = X(e), r = _s(J(t.length)), i = Es(n, r);
+	return Ts(n, r).filter((e, n) => Us(t, i[n]).length !== 0);
 }
-function Bs(e, t) {
-	let n = X(e), r = Z(t.length), i = xs(n, r);
-	return bs(n, r).reduce((e, n, r) => {
-		let a = Rs(t, i[r]);
+function Gs(e, t) {
+	let n = X(e), r = Z(t.length), i = Es(n, r);
+	return Ts(n, r).reduce((e, n, r) => {
+		let a = Us(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Vs(e, t) {
+function Ks(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		ds(e) && r(fs(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		gs(e) && r(_s(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4828,54 +4876,54 @@ function Vs(e, t) {
 			}
 		});
 	}
-	return Ls(n);
+	return Hs(n);
 }
-function Hs(e, t, n) {
-	let r = hs(Z(e.length)), i = X(t);
+function qs(e, t, n) {
+	let r = bs(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = vs(i, Z(e.length));
+		i = Cs(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new A("Expected parent node");
+			if (t.nodeType === "leaf") throw new k("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Us(e, t) {
-	return Hs(e, fs(t), (e, t) => e)?.[0] ?? hs(Z(e.length));
+function Js(e, t) {
+	return qs(e, _s(t), (e, t) => e)?.[0] ?? bs(Z(e.length));
 }
-function Ws(e, t) {
+function Ys(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (ds(J(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return G(I(ka)(e.leaf), I(ka)(t));
+		if (gs(J(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
+			return G(F(Pa)(e.leaf), F(Pa)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : fs(J(n));
+	return n === -1 ? void 0 : _s(J(n));
 }
-function Gs(e, t) {
+function Xs(e, t) {
 	let n = e[X(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new D("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Ks = R([
-	as,
+var Zs = L([
+	us,
 	B,
-	Ci(ka)
+	Oi(Pa)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), qs = N([ui, wi(Aa)], (e, t) => ({
+]), Qs = M([hi, ki(Fa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), Js = R([
-	as,
-	Ci(ss),
+})), $s = L([
+	us,
+	Oi(fs),
 	V,
 	V
 ], (e) => [
@@ -4883,8 +4931,8 @@ var Ks = R([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), Ys = N([
-	wi(cs),
+]), ec = M([
+	ki(ps),
 	H,
 	H
 ], (e, t, n) => ({
@@ -4893,40 +4941,40 @@ var Ks = R([
 	leftHash: t,
 	rightHash: n
 }));
-F(os, (e) => {
+P(ds, (e) => {
 	switch (e) {
-		case "leaf": return qs;
-		case "parent": return Ys;
+		case "leaf": return Qs;
+		case "parent": return ec;
 	}
 });
-async function Xs(e, t) {
-	return Zs(e, ms(e.length), t);
+async function tc(e, t) {
+	return nc(e, ys(e.length), t);
 }
-async function Zs(e, t, n) {
-	if (ds(t)) {
+async function nc(e, t, n) {
+	if (gs(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		let i = I(Ks)({
+		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
+		let i = F(Zs)({
 			nodeType: "leaf",
-			leafIndex: fs(t),
+			leafIndex: _s(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await Zs(e, gs(t), n), a = await Zs(e, _s(t), n), o = {
+		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
+		let i = await nc(e, xs(t), n), a = await nc(e, Ss(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(I(Js)(o));
+		return await n.digest(F($s)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var Qs = R([
+var rc = L([
 	V,
 	V,
 	V
@@ -4935,25 +4983,25 @@ var Qs = R([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function $s(e, t) {
+function ic(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function ec(e, t) {
+async function ac(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || $s(n, await tc(e, t));
+	return n.length === 0 || ic(n, await oc(e, t));
 }
-function tc(e, t) {
+function oc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!ds(a) || r === void 0) return n;
-		let o = { ...await n }, s = hs(Z(e.length));
+		if (!gs(a) || r === void 0) return n;
+		let o = { ...await n }, s = bs(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await rc(e, a, t);
-			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = nc(n);
+			let [r, i] = await cc(e, a, t);
+			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
+			let s = sc(n);
 			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -4966,41 +5014,41 @@ function tc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function nc(e) {
+function sc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function rc(e, t, n) {
-	let r = hs(Z(e.length));
+async function cc(e, t, n) {
+	let r = bs(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Us(e, t), a = e[i];
+	let i = Js(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? _s(i) : gs(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await Zs(Vs(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? Ss(i) : xs(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
+	let s = await nc(Ks(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(I(Qs)(c)), i];
+	return [await n.digest(F(rc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var ic = R([V, V], (e) => [e.kemOutput, e.ciphertext]), ac = N([H, H], (e, t) => ({
+var lc = L([V, V], (e) => [e.kemOutput, e.ciphertext]), uc = M([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), oc = R([V, U(ic)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), sc = N([H, W(ac)], (e, t) => ({
+})), dc = L([V, U(lc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), fc = M([H, W(uc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), cc = R([ka, U(oc)], (e) => [e.leafNode, e.nodes]), lc = N([Ma, W(sc)], (e, t) => ({
+})), pc = L([Pa, U(dc)], (e) => [e.leafNode, e.nodes]), mc = M([La, W(fc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function uc(e, t, n, r, i, a = []) {
+async function hc(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Bs(t, e), d = e.slice();
-	mc(d, t);
-	let [f, p] = await pc(u, s, t, d, i, new Set(a)), m = await fc(u, p, i), h = await rc(m, X(t), i.hash), g = await Fa({
+	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Gs(t, e), d = e.slice();
+	yc(d, t);
+	let [f, p] = await vc(u, s, t, d, i, new Set(a)), m = await _c(u, p, i), h = await cc(m, X(t), i.hash), g = await Ba({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5015,26 +5063,26 @@ async function uc(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await Xs(m, i.hash), ee = {
+	let ee = await tc(m, i.hash), te = {
 		...n,
-		treeHash: _,
+		treeHash: ee,
 		epoch: n.epoch + 1n
-	}, te = f.slice(0, f.length - 1).reverse();
+	}, ne = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(dc(e, m, ee, i)))
+			nodes: await Promise.all(ne.map(gc(e, m, te, i)))
 		},
-		te,
+		ne,
 		l.privateKey
 	];
 }
-function dc(e, t, n, r) {
+function gc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Ts(t[i.nodeIndex]),
+		hpkePublicKey: As(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await Qo(await r.hpke.importPublicKey(Ts(e[t])), "UpdatePathNode", I(es)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await rs(await r.hpke.importPublicKey(As(e[t])), "UpdatePathNode", F(as)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5042,10 +5090,10 @@ function dc(e, t, n, r) {
 		}))
 	});
 }
-async function fc(e, t, n) {
+async function _c(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await rc(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await cc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5056,7 +5104,7 @@ async function fc(e, t, n) {
 	}
 	return t;
 }
-async function pc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function vc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5077,27 +5125,27 @@ async function pc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function mc(e, t) {
-	for (let n of bs(X(t), Z(e.length))) e[n] = void 0;
+function yc(e, t) {
+	for (let n of Ts(X(t), Z(e.length))) e[n] = void 0;
 }
-async function hc(e, t, n, r, i = !1) {
+async function bc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
+		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new D("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new D("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[X(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = zs(t, e).reverse();
-	mc(a, t);
+	let o = Ws(t, e).reverse();
+	yc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new D("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await rc(a, t, r);
+		let n = await cc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5107,67 +5155,67 @@ async function hc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await rc(a, X(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!G((await cc(a, X(t), r))[0], n.leafNode.parentHash)) throw new D("Parent hash did not match the UpdatePath");
 	return a;
 }
-function gc(e, t, n) {
-	let r = Bs(n, e);
-	for (let { nodeIndex: n } of r) if (Ss(X(t), n, e.length)) return n;
-	throw new O("Could not find common ancestor");
+function xc(e, t, n) {
+	let r = Gs(n, e);
+	for (let { nodeIndex: n } of r) if (Ds(X(t), n, e.length)) return n;
+	throw new D("Could not find common ancestor");
 }
-function _c(e, t, n, r) {
-	let i = Bs(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Ss(X(t), a, e.length)) return {
+function Sc(e, t, n, r) {
+	let i = Gs(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Ds(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new O("Could not find common ancestor");
+	throw new D("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var vc = R([U(Xo), Ci(cc)], (e) => [e.proposals, e.path]), yc = N([W(Zo), wi(lc)], (e, t) => ({
+var Cc = L([U(ts), Oi(pc)], (e) => [e.proposals, e.path]), wc = M([W(ns), ki(mc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), bc = {
+})), Tc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, xc = L(si, (e) => bc[e]), Sc = P(ci, Ti(bc)), Cc = {
+}, Ec = I(pi, (e) => Tc[e]), Dc = N(mi, Ai(Tc)), Oc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, wc = (e) => L(z, (e) => Cc[e])(e), Tc = P(li, Ti(Cc)), Ec = {
+}, kc = (e) => I(R, (e) => Oc[e])(e), Ac = N(z, Ai(Oc)), jc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Dc = L(si, (e) => Ec[e]), Oc = P(ci, Ti(Ec)), kc = (e) => {
+}, Mc = I(pi, (e) => jc[e]), Nc = N(mi, Ai(jc)), Pc = (e) => {
 	switch (e.senderType) {
-		case "member": return R([Dc, B], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return R([Dc, B], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return L([Mc, B], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return L([Mc, B], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Dc(e.senderType);
+		case "new_member_commit": return Mc(e.senderType);
 	}
-}, Ac = F(Oc, (e) => {
+}, Fc = P(Nc, (e) => {
 	switch (e) {
-		case "member": return M(ui, (t) => ({
+		case "member": return j(hi, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return M(ui, (t) => ({
+		case "external": return j(hi, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return M(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return M(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function jc(e) {
+function Ic(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Mc = R([
+var Lc = L([
 	B,
 	B,
 	(e) => [4, (t, n) => {
@@ -5177,50 +5225,50 @@ var Mc = R([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Nc = R([
+]), Rc = L([
 	V,
-	di,
-	xc
+	gi,
+	Ec
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Pc(e, t) {
+function zc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Fc(e, t, n) {
-	let r = Pc(e, n), i = e.hpke.keyLength;
+async function Bc(e, t, n) {
+	let r = zc(e, n), i = e.hpke.keyLength;
 	return await K(t, "key", r, i, e.kdf);
 }
-async function Ic(e, t, n) {
-	let r = Pc(e, n), i = e.hpke.nonceLength;
+async function Vc(e, t, n) {
+	let r = zc(e, n), i = e.hpke.nonceLength;
 	return await K(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Lc = R([xc, V], (e) => [e.contentType, e.applicationData]), Rc = R([xc, Fo], (e) => [e.contentType, e.proposal]), zc = R([xc, vc], (e) => [e.contentType, e.commit]), Bc = (e) => {
+var Hc = L([Ec, V], (e) => [e.contentType, e.applicationData]), Uc = L([Ec, Bo], (e) => [e.contentType, e.proposal]), Wc = L([Ec, Cc], (e) => [e.contentType, e.commit]), Gc = (e) => {
 	switch (e.contentType) {
-		case "application": return Lc(e);
-		case "proposal": return Rc(e);
-		case "commit": return zc(e);
+		case "application": return Hc(e);
+		case "proposal": return Uc(e);
+		case "commit": return Wc(e);
 	}
-}, Vc = M(H, (e) => ({
+}, Kc = j(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Hc = M(Wo, (e) => ({
+})), qc = j(Yo, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Uc = M(yc, (e) => ({
+})), Jc = j(wc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Wc = F(Sc, (e) => {
+})), Yc = P(Dc, (e) => {
 	switch (e) {
-		case "application": return Vc;
-		case "proposal": return Hc;
-		case "commit": return Uc;
+		case "application": return Kc;
+		case "proposal": return qc;
+		case "commit": return Jc;
 	}
 });
-function Gc(e, t, n) {
+function Xc(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5229,40 +5277,40 @@ function Gc(e, t, n) {
 		context: n
 	};
 }
-var Kc = R([
+var Zc = L([
 	V,
-	di,
-	kc,
+	gi,
+	Pc,
 	V,
-	Bc
+	Gc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), qc = N([
+]), Qc = M([
 	H,
-	fi,
-	Ac,
+	_i,
+	Fc,
 	H,
-	Wc
+	Yc
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), Jc = R([
-	qi,
-	wc,
-	Kc,
+})), $c = L([
+	Qi,
+	kc,
+	Zc,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return es(e.context);
+			case "new_member_commit": return as(e.context);
 			case "external":
-			case "new_member_proposal": return oi;
+			case "new_member_proposal": return fi;
 		}
 	}
 ], (e) => [
@@ -5270,42 +5318,42 @@ var Kc = R([
 	e.wireformat,
 	e.content,
 	e
-]), Yc = (e) => {
+]), el = (e) => {
 	switch (e.contentType) {
-		case "commit": return Xc(e);
+		case "commit": return tl(e);
 		case "application":
-		case "proposal": return oi;
+		case "proposal": return fi;
 	}
-}, Xc = L(V, (e) => e.confirmationTag), Zc = R([V, Yc], (e) => [e.signature, e]), Qc = M(H, (e) => ({
+}, tl = I(V, (e) => e.confirmationTag), nl = L([V, el], (e) => [e.signature, e]), rl = j(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function $c(e) {
+function il(e) {
 	switch (e) {
-		case "commit": return N([H, Qc], (e, t) => ({
+		case "commit": return M([H, rl], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return M(H, (t) => ({
+		case "proposal": return j(H, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function el(e, t, n, r, i, a) {
-	return Gi(e, "FramedContentTBS", I(Jc)(Gc(n, t, i)), r.signature, a);
+async function al(e, t, n, r, i, a) {
+	return Xi(e, "FramedContentTBS", F($c)(Xc(n, t, i)), r.signature, a);
 }
-function tl(e, t, n) {
-	return Wi(e, "FramedContentTBS", I(Jc)(t), n);
+function ol(e, t, n) {
+	return Yi(e, "FramedContentTBS", F($c)(t), n);
 }
-function nl(e, t, n) {
+function sl(e, t, n) {
 	return n.mac(e, t);
 }
-function rl(e, t, n, r) {
+function cl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function il(e, t, n, r, i, a, o) {
+async function ll(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5319,40 +5367,40 @@ async function il(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await tl(a, s, o);
+	}, c = await ol(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var al = R([
-	wc,
-	Kc,
-	Zc
+var ul = L([
+	kc,
+	Zc,
+	nl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-F(qc, (e) => M($c(e.contentType), (t) => ({
+P(Qc, (e) => j(il(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var ol = R([Jc, Zc], (e) => [e.contentTbs, e.auth]);
-function sl(e, t, n) {
-	return n.mac(e, I(ol)(t));
+var dl = L([$c, nl], (e) => [e.contentTbs, e.auth]);
+function fl(e, t, n) {
+	return n.mac(e, F(dl)(t));
 }
-function cl(e, t, n, r) {
-	return r.verifyMac(e, n, I(ol)(t));
+function pl(e, t, n, r) {
+	return r.verifyMac(e, n, F(dl)(t));
 }
-function ll(e, t) {
-	return xi("MLS 1.0 Proposal Reference", I(al)(e), t);
+function ml(e, t) {
+	return Ei("MLS 1.0 Proposal Reference", F(ul)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var ul = R([
-	es,
-	U(Li),
+var hl = L([
+	as,
+	U(Hi),
 	V,
 	B
 ], (e) => [
@@ -5360,53 +5408,53 @@ var ul = R([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), dl = N([
-	ts,
-	W(Ri),
+]), gl = M([
+	os,
+	W(Ui),
 	H,
-	ui
+	hi
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), fl = R([ul, V], (e) => [e, e.signature]), pl = N([dl, H], (e, t) => ({
+})), _l = L([hl, V], (e) => [e, e.signature]), vl = M([gl, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-function ml(e) {
+function yl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = As(t.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode RatchetTree");
+		let e = Fs(t.extensionData, 0);
+		if (e === void 0) throw new O("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function hl(e, t, n) {
-	let r = await Wi(t, "GroupInfoTBS", I(ul)(e), n);
+async function bl(e, t, n) {
+	let r = await Yi(t, "GroupInfoTBS", F(hl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function gl(e, t, n) {
-	return Gi(t, "GroupInfoTBS", I(ul)(e), e.signature, n);
+function xl(e, t, n) {
+	return Xi(t, "GroupInfoTBS", F(hl)(e), e.signature, n);
 }
-async function _l(e, t, n, r) {
-	let i = await q(await ns(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Sl(e, t, n, r) {
+	let i = await q(await ss(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function vl(e, t, n) {
+async function Cl(e, t, n) {
 	return q(await n.extract(e, t), "welcome", n);
 }
-async function yl(e, t, n, r, i) {
+async function wl(e, t, n, r, i) {
 	return K(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function bl(e, t, n, r) {
-	let i = await ns(n, e, r, t), a = await q(i, "encryption", r);
-	return [await xl(i, r), a];
+async function Tl(e, t, n, r) {
+	let i = await ss(n, e, r, t), a = await q(i, "encryption", r);
+	return [await El(i, r), a];
 }
-async function xl(e, t) {
+async function El(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -5418,8 +5466,8 @@ async function xl(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function Sl(e, t, n, r, i) {
-	let a = await rs(n, e, t, i), o = await vl(a, r, i), [s, c] = await bl(a, r, n, i);
+async function Dl(e, t, n, r, i) {
+	let a = await cs(n, e, t, i), o = await Cl(a, r, i), [s, c] = await Tl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5428,27 +5476,27 @@ async function Sl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Cl = R([
+var Ol = L([
 	V,
 	B,
-	_i(B, V)
+	Si(B, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), wl = N([
+]), kl = M([
 	H,
-	ui,
-	vi(ui, H)
+	hi,
+	Ci(hi, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Tl = R([Cl, Cl], (e) => [e.handshake, e.application]), El = N([wl, wl], (e, t) => ({
+})), Al = L([Ol, Ol], (e) => [e.handshake, e.application]), jl = M([kl, kl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Dl = U(Tl), Ol = W(El);
-function kl(e) {
+})), Ml = U(Al), Nl = W(jl);
+function Pl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5457,54 +5505,54 @@ function kl(e) {
 	}
 	return t;
 }
-function Al(e, t, n) {
-	let r = Array(ps(e)), i = hs(e);
-	return r[i] = t, Ml(r, i, n);
+function Fl(e, t, n) {
+	let r = Array(vs(e)), i = bs(e);
+	return r[i] = t, Ll(r, i, n);
 }
-async function jl(e, t, n) {
-	let r = await Al(e, t, n);
+async function Il(e, t, n) {
+	let r = await Fl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await Vl(e, "application", n);
+		let t = await Kl(e, "application", n);
 		return {
-			handshake: await Vl(e, "handshake", n),
+			handshake: await Kl(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Ml(e, t, n) {
-	if (ds(t)) return e;
-	let r = gs(t), i = _s(t), a = e[t];
-	if (a === void 0) throw new A("Bad node index for secret tree");
+async function Ll(e, t, n) {
+	if (gs(t)) return e;
+	let r = xs(t), i = Ss(t), a = e[t];
+	if (a === void 0) throw new k("Bad node index for secret tree");
 	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Ml(await Ml(e, r, n), i, n);
+	return e[r] = o, e[i] = s, Ll(await Ll(e, r, n), i, n);
 }
-async function Nl(e, t, n) {
-	return await qa(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Rl(e, t, n) {
+	return await Qa(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Pl(e, t, n) {
-	return await qa(e, "key", t, n.hpke.keyLength, n.kdf);
+async function zl(e, t, n) {
+	return await Qa(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Fl(e, t, n, r) {
-	let i = await Nl(e, t, r);
+async function Bl(e, t, n, r) {
+	let i = await Rl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new O("Reuse guard or nonce incorrect length");
+	else throw new D("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Il(e, t, n, r) {
+async function Vl(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new A("Bad node index for secret tree");
-	return Ll(i, t, Bl(i, n), r.rng.randomBytes(4), e, n, [], r);
+	if (i === void 0) throw new k("Bad node index for secret tree");
+	return Hl(i, t, Gl(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Ll(e, t, n, r, i, a, o, s) {
-	let c = await qa(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Hl(e, t, n, r, i, a, o, s) {
+	let c = await Qa(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Rl(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Ul(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Rl(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await zl(n, r, i, c), f = o === "application" ? {
+async function Ul(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Wl(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5524,21 +5572,21 @@ async function Rl(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function zl(e, t, n, r) {
-	let i = await Pl(e, t, r);
+async function Wl(e, t, n, r) {
+	let i = await zl(e, t, r);
 	return {
-		nonce: await Fl(e, t, n, r),
+		nonce: await Bl(e, t, n, r),
 		key: i
 	};
 }
-function Bl(e, t) {
+function Gl(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Vl(e, t, n) {
+async function Kl(e, t, n) {
 	return {
 		secret: await K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
@@ -5546,104 +5594,104 @@ async function Vl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Hl = R([
-	wc,
-	Kc,
+var ql = L([
+	kc,
+	Zc,
 	V
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Ul(e, t, n) {
-	let [r, i] = Hl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Jl(e, t, n) {
+	let [r, i] = ql(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Wl(e, t, n) {
+function Yl(e, t, n) {
 	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Gl = R([
+var Xl = L([
 	V,
-	Ci(V),
-	U(ao)
+	Oi(V),
+	U(uo)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Kl = N([
+]), Zl = M([
 	H,
-	wi(H),
-	W(oo)
+	ki(H),
+	W(fo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), ql = R([V, ic], (e) => [e.newMember, e.encryptedGroupSecrets]), Jl = N([H, ac], (e, t) => ({
+})), Ql = L([V, lc], (e) => [e.newMember, e.encryptedGroupSecrets]), $l = M([H, uc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), Yl = R([
-	Ai,
-	U(ql),
+})), eu = L([
+	Fi,
+	U(Ql),
 	V
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), Xl = N([
-	ji,
-	W(Jl),
+]), tu = M([
+	Ii,
+	W($l),
 	H
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function Zl(e, t) {
+function nu(e, t) {
 	return K(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function Ql(e, t) {
+function ru(e, t) {
 	return K(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function $l(e, t, n) {
-	let r = await Ql(t, n), i = await Zl(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, I(fl)(e));
+async function iu(e, t, n) {
+	let r = await ru(t, n), i = await nu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, F(_l)(e));
 }
-async function eu(e, t, n, r) {
-	let i = await vl(t, n, r.kdf), a = await Ql(i, r), o = await Zl(i, r);
-	return pl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function au(e, t, n, r) {
+	let i = await Cl(t, n, r.kdf), a = await ru(i, r), o = await nu(i, r);
+	return vl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function tu(e, t, n, r) {
-	return Qo(e, "Welcome", t, I(Gl)(n), r);
+function ou(e, t, n, r) {
+	return rs(e, "Welcome", t, F(Xl)(n), r);
 }
-async function nu(e, t, n, r) {
+async function su(e, t, n, r) {
 	let i = n.secrets.find((e) => G(e.newMember, t));
-	if (i === void 0) throw new O("No matching secret found");
-	return Kl(await $o(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	if (i === void 0) throw new D("No matching secret found");
+	return Zl(await is(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function ru(e) {
+function cu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function iu(e, t, n, r) {
-	let i = hs(Z(e.length)), a = (await au(e, t, n, r))[i];
-	if (a === void 0) throw new A("Could not find secret for root");
+async function lu(e, t, n, r) {
+	let i = bs(Z(e.length)), a = (await uu(e, t, n, r))[i];
+	if (a === void 0) throw new k("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function au(e, t, n, r) {
-	let i = hs(Z(e.length)), a = t, o = { [t]: n };
+async function uu(e, t, n, r) {
+	let i = bs(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Us(e, a);
+		let t = Js(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-_i(B, V), vi(ui, H);
-function ou(e, t) {
+Si(B, V), Ci(hi, H);
+function du(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5652,7 +5700,7 @@ function ou(e, t) {
 		}
 	};
 }
-function su(e, t) {
+function fu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5661,7 +5709,7 @@ function su(e, t) {
 		}
 	};
 }
-async function cu(e, t, n) {
+async function pu(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5672,13 +5720,13 @@ async function cu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var lu = R([Fo, Ci(B)], (e) => [e.proposal, e.senderLeafIndex]), uu = N([Wo, wi(ui)], (e, t) => ({
+var mu = L([Bo, Oi(B)], (e) => [e.proposal, e.senderLeafIndex]), hu = M([Yo, ki(hi)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-hi(lu), gi(uu);
-function du(e, t, n, r) {
-	let i = An(e);
+bi(mu), xi(hu);
+function gu(e, t, n, r) {
+	let i = Nn(e);
 	return {
 		...t,
 		[i]: {
@@ -5688,90 +5736,90 @@ function du(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var fu = { findPsk(e) {} };
-async function pu(e, t, n, r) {
+var _u = { findPsk(e) {} };
+async function vu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await co(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new D("Could not find pskId referenced in proposal");
+		return [await mo(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function mu(e, t, n) {
+function yu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var hu = N([
-	W(li),
-	W(li),
-	W(Zi)
+var bu = M([
+	W(z),
+	W(z),
+	W(na)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), gu = { async validateCredential(e, t) {
+})), xu = { async validateCredential(e, t) {
 	return !0;
-} }, _u = {
+} }, Su = {
 	compareKeyPackages(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, vu = {
+}, Cu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, yu = {
+}, wu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, bu = {
+}, Tu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function xu(e, t) {
+function Eu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Su = {
-	keyRetentionConfig: vu,
-	lifetimeConfig: yu,
-	keyPackageEqualityConfig: _u,
-	paddingConfig: bu,
-	authService: gu
-}, Cu = N([H, oa], (e, t) => ({
+var Du = {
+	keyRetentionConfig: Cu,
+	lifetimeConfig: wu,
+	keyPackageEqualityConfig: Su,
+	paddingConfig: Tu,
+	authService: xu
+}, Ou = M([H, da], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-F(M(H, (e) => new TextDecoder().decode(e)), (e) => {
+P(j(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ri({ kind: "active" });
-		case "suspendedPendingReinit": return M(So, (e) => ({
+		case "active": return li({ kind: "active" });
+		case "suspendedPendingReinit": return j(Do, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ri({ kind: "removedFromGroup" });
-		default: return ii();
+		case "removedFromGroup": return li({ kind: "removedFromGroup" });
+		default: return ui();
 	}
 });
-var wu = R([
+var ku = L([
 	V,
-	Dl,
-	ks,
+	Ml,
+	Ps,
 	V,
-	es
+	as
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Tu = N([
+]), Au = M([
 	H,
-	Ol,
-	As,
+	Nl,
+	Fs,
 	H,
-	ts
+	os
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5779,12 +5827,12 @@ var wu = R([
 	senderDataSecret: r,
 	groupContext: i
 }));
-yi(wu), bi(Tu), yi(wu);
-function Eu(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new zn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new zn("Cannot send messages after being removed from group");
+wi(ku), Ti(Au), wi(ku);
+function ju(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Hn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Hn("Cannot send messages after being removed from group");
 }
-var Du = {
+var Mu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5793,149 +5841,149 @@ var Du = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Ou(e) {
+function Nu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function ku(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== fs(J(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Vi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(I(ao)(t.proposal.psk.preSharedKeyId), I(ao)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Ou(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Pu(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new D("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new D("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new D("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new D("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== _s(J(i)))))) return new D("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Ki(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new D("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(F(uo)(t.proposal.psk.preSharedKeyId), F(uo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new D("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new D("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Nu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = hu(s.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => ju(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => ju(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		let t = bu(s.extensionData, 0);
+		if (t === void 0) return new O("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Iu(t[0], e.leaf.capabilities))) return new D("Not all members support required capabilities");
+		if (!e.add.every((e) => Iu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new D("Commit contains add proposals of member without required capabilities");
 	}
-	return await Au(o, i);
+	return await Fu(o, i);
 }
-async function Au(e, t) {
+async function Fu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Cu(e.extensionData, 0);
-		if (n === void 0) return new k("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
+		let n = Ou(e.extensionData, 0);
+		if (n === void 0) return new O("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new D("Could not validate external credential");
 	}
 }
-function ju(e, t) {
+function Iu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Mu(e, t, n, r, i, a) {
+async function Lu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!ds(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let e = An(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new O("hpke keys not unique");
+			if (!gs(u)) return new D("Received Ratchet Tree is not structurally sound");
+			let e = Nn(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new D("hpke keys not unique");
 			o.add(e);
-			let i = An(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new O("signature keys not unique");
+			let i = Nn(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new D("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Iu(l.leaf, t, !1, n, r, a.signature) : await Nu(l.leaf, fs(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Vu(l.leaf, t, !1, n, r, a.signature) : await Ru(l.leaf, _s(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (ds(u)) return new O("Received Ratchet Tree is not structurally sound");
-			let t = An(l.parent.hpkePublicKey);
-			if (o.has(t)) return new O("hpke keys not unique");
+			if (gs(u)) return new D("Received Ratchet Tree is not structurally sound");
+			let t = Nn(l.parent.hpkePublicKey);
+			if (o.has(t)) return new D("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = bs(X(n), Z(e.length));
-				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = Y(t), r = Ts(X(n), Z(e.length));
+				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new D("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new A("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new O("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new k("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new D("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new D("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await ec(e, a.hash)) return new Bn("Unable to verify parent hash");
-	if (!G(i, await Xs(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await ac(e, a.hash)) return new Un("Unable to verify parent hash");
+	if (!G(i, await tc(e, a.hash))) return new D("Unable to verify tree hash");
 }
-async function Nu(e, t, n, r, i) {
-	if (!await La(e, n.groupId, t, i)) return new Bn("Could not verify leaf node signature");
-	let a = await Fu(e, n, r);
+async function Ru(e, t, n, r, i) {
+	if (!await Ha(e, n.groupId, t, i)) return new Un("Could not verify leaf node signature");
+	let a = await Bu(e, n, r);
 	if (a !== void 0) return a;
 }
-function Pu(e) {
+function zu(e) {
 	if (e !== void 0) throw e;
 }
-async function Fu(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
+async function Bu(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new D("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = hu(r.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!ju(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		let t = bu(r.extensionData, 0);
+		if (t === void 0) return new O("Could not decode required_capabilities");
+		if (!Iu(t[0], e.capabilities)) return new D("LeafNode does not support required capabilities");
 	}
-	if (!Vi(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!Ki(e.extensions, e.capabilities)) return new D("LeafNode contains extension not listed in capabilities");
 }
-async function Iu(e, t, n, r, i, a) {
-	if (!await Ra(e, a)) return new Bn("Could not verify leaf node signature");
+async function Vu(e, t, n, r, i, a) {
+	if (!await Ua(e, a)) return new Un("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new D("Current time not within Lifetime");
 	}
-	let o = await Fu(e, t, i);
+	let o = await Bu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Lu(e, t, n) {
+async function Hu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
-		let e = An(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new O("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new D("LeafNode has credential that is not supported by member of the group");
+		let e = Nn(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new D("hpke keys not unique");
 		r.add(e);
-		let s = An(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== fs(J(a))) return new O("signature keys not unique");
+		let s = Nn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== _s(J(a))) return new D("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = An(o.parent.hpkePublicKey);
-		if (r.has(e)) return new O("hpke keys not unique");
+		let e = Nn(o.parent.hpkePublicKey);
+		if (r.has(e)) return new D("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Ru(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
-	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await Lu(n, e.leafNode);
+async function Uu(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new D("Invalid CipherSuite");
+	if (e.version !== t.version) return new D("Invalid mls version");
+	let s = await Hu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Iu(e.leafNode, t, r, i, a, o);
+	let c = await Vu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Wa(e, o)) return new Bn("Invalid keypackage signature");
-	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await Ya(e, o)) return new Un("Invalid keypackage signature");
+	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new D("Cannot have identicial init and encryption keys");
 }
-function zu(e, t, n) {
-	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (Ki[t.version] < Ki[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+function Wu(e, t, n) {
+	if (e.length !== 1) return new D("Reinit proposal needs to be commited by itself");
+	if (Zi[t.version] < Zi[n.version]) return new D("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Bu(e) {
-	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
+function Gu(e) {
+	if (e.external_init.length > 1) return new D("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new D("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new D("Invalid proposals");
 }
-function Vu(e, t) {
-	if (t[X(Y(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
+function Ku(e, t) {
+	if (t[X(Y(e.removed))] === void 0) return new D("Tried to remove empty leaf node");
 }
-async function Hu(e, t, n, r, i, a) {
+async function qu(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[An(r.reference)];
-		if (i === void 0) throw new O("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[Nn(r.reference)];
+		if (i === void 0) throw new D("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -5944,10 +5992,10 @@ async function Hu(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Du), c = new Uint8Array(a.kdf.size);
+	}, Mu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Pu(Bu(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Is(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		zu(Gu(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Vs(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await vu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -5955,8 +6003,8 @@ async function Hu(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await Ju(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: fs(Ms(t))
+				externalInitSecret: await $u(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: _s(Ls(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -5965,7 +6013,7 @@ async function Hu(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Pu(zu(o, t, e.groupContext)), {
+			return zu(Wu(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -5978,8 +6026,8 @@ async function Hu(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Pu(await ku(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Ou(s.group_context_extensions), [l, u] = await Yu(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		zu(await Pu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Nu(s.group_context_extensions), [l, u] = await ed(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await vu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -5995,14 +6043,14 @@ async function Hu(e, t, n, r, i, a) {
 		};
 	}
 }
-function Uu(e, t) {
+function Ju(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[An(n.pskId)];
+		if (n.psktype === "external") return t[Nn(n.pskId)];
 		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Wu(e, t, n, r, i, a, o) {
-	let s = await Ul(await Wl(e.confirmedTranscriptHash, a, o), {
+async function Yu(e, t, n, r, i, a, o) {
+	let s = await Jl(await Yl(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6014,61 +6062,61 @@ async function Wu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Gu(e, t, n, r, i, a, o, s = Su) {
-	return (await Ku(e, t, n, r, i, a, o, s))[0];
+async function Xu(e, t, n, r, i, a, o, s = Du) {
+	return (await Zu(e, t, n, r, i, a, o, s))[0];
 }
-async function Ku(e, t, n, r, i, a, o, s = Su) {
-	let c = await Ga(t, i.hash), l = await nu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await pu(l.psks, r, i, u), p = await eu(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new k("Could not decode group info");
+async function Zu(e, t, n, r, i, a, o, s = Du) {
+	let c = await Xa(t, i.hash), l = await su(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new O("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await vu(l.psks, r, i, u), p = await au(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new O("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new O("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
-		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
+		if (o === void 0) throw new D("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new D("Epoch mismatch");
+		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new D("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new D("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
-			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!Bi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new D("Found reinit psk but no old suspended clientState");
+			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new D("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new D("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new D("Ciphersuite mismatch");
+			if (!Gi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new D("Extensions mismatch");
 		}
 	}
-	if (!Vi(p.groupContext.extensions, t.leafNode.capabilities)) throw new zn("client does not support every extension in the GroupContext");
-	let h = ml(p) ?? a;
-	if (h === void 0) throw new zn("No RatchetTree passed and no ratchet_tree extension");
+	if (!Ki(p.groupContext.extensions, t.leafNode.capabilities)) throw new Hn("client does not support every extension in the GroupContext");
+	let h = yl(p) ?? a;
+	if (h === void 0) throw new Hn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
-	if (g === void 0) throw new O("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await gl(p, g.leaf.signaturePublicKey, i.signature)) throw new Bn("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Pu(await Mu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let _ = Ws(h, t.leafNode);
-	if (_ === void 0) throw new O("Could not find own leaf when processing welcome");
-	let ee = {
-		leafIndex: _,
-		privateKeys: { [X(_)]: n.hpkePrivateKey }
-	}, te = gc(h, _, Y(p.signer)), ne = l.pathSecret === void 0 ? ee : ou(await cu(await au(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await bl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await _l(p, l.joinerSecret, d, i)) throw new Bn("Could not verify confirmation tag");
-	let ae = await jl(Z(h.length), ie, i.kdf);
-	return Nn(ie), Nn(l.joinerSecret), [{
+	if (g === void 0) throw new D("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new D("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new D("Could not validate credential");
+	if (!await xl(p, g.leaf.signaturePublicKey, i.signature)) throw new Un("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new D("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	zu(await Lu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = Ys(h, t.leafNode);
+	if (ee === void 0) throw new D("Could not find own leaf when processing welcome");
+	let te = {
+		leafIndex: ee,
+		privateKeys: { [X(ee)]: n.hpkePrivateKey }
+	}, ne = xc(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : du(await pu(await uu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Tl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Sl(p, l.joinerSecret, d, i)) throw new Un("Could not verify confirmation tag");
+	let oe = await Il(Z(h.length), ae, i.kdf);
+	return In(ae), In(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
-		privatePath: ne,
+		privatePath: re,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: re,
-		secretTree: ae,
+		keySchedule: ie,
+		secretTree: oe,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function qu(e, t, n, r, i, a = Su) {
+async function Qu(e, t, n, r, i, a = Du) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6079,14 +6127,14 @@ async function qu(e, t, n, r, i, a = Su) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await Xs(o, i.hash),
+		treeHash: await tc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Pu(await Au(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await xl(u, i.kdf), f = await nl(d.confirmationKey, c, i.hash), p = await jl(1, await q(u, "encryption", i.kdf), i.kdf);
-	return Nn(u), {
+	zu(await Fu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await El(u, i.kdf), f = await sl(d.confirmationKey, c, i.hash), p = await Il(1, await q(u, "encryption", i.kdf), i.kdf);
+	return In(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6100,50 +6148,50 @@ async function qu(e, t, n, r, i, a = Su) {
 		clientConfig: a
 	};
 }
-async function Ju(e, t, n) {
+async function $u(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function Yu(e, t, n, r, i, a, o) {
+async function ed(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Pu(await Nu(a.update.leafNode, r, n, i, o)), Pu(await Lu(e, a.update.leafNode, r)), Fs(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Pu(Vu(n.remove, e)), Is(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Pu(await Ru(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Ps(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [fs(d), s.add.keyPackage]]];
+		if (r === void 0) throw new k("No sender index found for update proposal");
+		return zu(await Ru(a.update.leafNode, r, n, i, o)), zu(await Hu(e, a.update.leafNode, r)), Bs(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (zu(Ku(n.remove, e)), Vs(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		zu(await Uu(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = zs(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [_s(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function Xu(e, t, n, r) {
-	let i = await ll(t, r);
+async function td(e, t, n, r) {
+	let i = await ml(t, r);
 	return {
 		...e,
-		unappliedProposals: du(i, e.unappliedProposals, n, jc(t.content.sender))
+		unappliedProposals: gu(i, e.unappliedProposals, n, Ic(t.content.sender))
 	};
 }
-function Zu(e) {
-	let t = mu(e.historicalReceiverData, e.groupContext.epoch, {
+function nd(e) {
+	let t = yu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? Qu(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? rd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function Qu(e, t) {
+function rd(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...kl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Pl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var $u = R([
+var id = L([
 	V,
-	di,
-	xc,
+	gi,
+	Ec,
 	V,
 	V,
 	V
@@ -6154,10 +6202,10 @@ var $u = R([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), ed = N([
+]), ad = M([
 	H,
-	fi,
-	Sc,
+	_i,
+	Dc,
 	H,
 	H,
 	H
@@ -6168,10 +6216,10 @@ var $u = R([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), td = R([
+})), od = L([
 	V,
-	di,
-	xc,
+	gi,
+	Ec,
 	V
 ], (e) => [
 	e.groupId,
@@ -6179,39 +6227,39 @@ var $u = R([
 	e.contentType,
 	e.authenticatedData
 ]);
-function nd(e) {
+function sd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return ad(R([V, Zc], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return ad(R([Fo, Zc], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return ad(R([vc, Zc], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return ud(L([V, nl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return ud(L([Bo, nl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return ud(L([Cc, nl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function rd(e) {
-	return I(nd(e));
+function cd(e) {
+	return F(sd(e));
 }
-async function id(e, t, n, r, i) {
-	let a = await Fc(i, e, r), o = await Ic(i, e, r);
-	return await i.hpke.encryptAead(a, o, I(Nc)(n), I(Mc)(t));
+async function ld(e, t, n, r, i) {
+	let a = await Bc(i, e, r), o = await Vc(i, e, r);
+	return await i.hpke.encryptAead(a, o, F(Rc)(n), F(Lc)(t));
 }
-function ad(e, t) {
+function ud(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + xu(r, t), (e, t) => {
+		return [r + Eu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function od(e, t, n, r, i, a, o, s) {
-	if (r[X(Y(a))] === void 0) throw new A("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Il(r, X(Y(a)), i.contentType, s), m = {
+async function dd(e, t, n, r, i, a, o, s) {
+	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Vl(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, I(td)(m), rd(o)(i)), g = await id(e, {
+	}, h = await s.hpke.encryptAead(f, d, F(od)(m), cd(o)(i)), g = await ld(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6234,70 +6282,70 @@ async function od(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var sd = (e) => {
+var fd = (e) => {
 	switch (e.senderType) {
 		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return oi;
+		case "new_member_commit": return fi;
 	}
 };
-function cd(e) {
+function pd(e) {
 	switch (e) {
-		case "member": return M(H, (t) => ({
+		case "member": return j(H, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ri({ senderType: e });
+		case "new_member_commit": return li({ senderType: e });
 	}
 }
-var ld = R([
-	Kc,
+var md = L([
 	Zc,
-	sd
+	nl,
+	fd
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), ud = F(qc, (e) => N([$c(e.contentType), cd(e.sender.senderType)], (t, n) => ({
+]), hd = P(Qc, (e) => M([il(e.contentType), pd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function dd(e, t, n) {
+function gd(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Gs(e, Y(n.sender.leafIndex));
+		case "member": return Xs(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = fd(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new O("Received external but no external_sender extension");
+			let e = _d(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new D("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new O("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new O("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new D("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new D("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new O("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new O("Commit contains no update path");
+			if (n.contentType !== "commit") throw new D("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new D("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function fd(e, t) {
+function _d(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Cu(n.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode ExternalSender");
+		let e = Ou(n.extensionData, 0);
+		if (e === void 0) throw new O("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function pd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new zn("Can't make an application message public");
+async function vd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Hn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await sl(e, {
-			contentTbs: Gc(n.content, "mls_public_message", t),
+		let i = await fl(e, {
+			contentTbs: Xc(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6313,13 +6361,13 @@ async function pd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function md(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new zn("Can't make an application message public");
-	if (r.senderType === "member" && !await cl(e, {
-		contentTbs: Gc(r.content, "mls_public_message", t),
+async function yd(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Hn("Can't make an application message public");
+	if (r.senderType === "member" && !await pl(e, {
+		contentTbs: Xc(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Bn("Could not verify membership");
-	if (!await el(a === void 0 ? dd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Bn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Un("Could not verify membership");
+	if (!await al(a === void 0 ? gd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Un("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6327,104 +6375,104 @@ async function md(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function hd(e, t) {
-	let { state: n, pskIndex: r = Uu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Eu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = gd(n, o), f = await Hu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new zn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await uc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function bd(e, t) {
+	let { state: n, pskIndex: r = Ju(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	ju(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = xd(n, o), f = await qu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Hn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await hc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
 		void 0
-	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
+	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
-		extensions: te
-	}, re = ou(ee === void 0 ? n.privatePath : su(n.privatePath, await i.hpke.exportPrivateKey(ee)), await cu(ru(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await iu(h, J(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await il(n.groupContext, u, {
+		extensions: ne
+	}, ie = du(te === void 0 ? n.privatePath : fu(n.privatePath, await i.hpke.exportPrivateKey(te)), await pu(cu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await lu(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await ll(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ce = await Wu(ne, u, se, oe, await Xs(h, i.hash), n.confirmationTag, i.hash), le = await Sl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await nl(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await xd(a, n, c, se, {
-		contentType: se.contentType,
-		signature: oe,
-		confirmationTag: ue
-	}, i), me = await _d(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), le = await Yu(re, u, ce, se, await tc(h, i.hash), n.confirmationTag, i.hash), ue = await Dl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await sl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Ed(a, n, c, ce, {
+		contentType: ce.contentType,
+		signature: se,
+		confirmationTag: de
+	}, i), he = await Sd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ge, _e] = Zu(n), ve = {
-		groupContext: ce,
+	}, [_e, ve] = nd(n), ye = {
+		groupContext: le,
 		ratchetTree: h,
-		secretTree: await jl(Z(h.length), le.encryptionSecret, i.kdf),
-		keySchedule: le.keySchedule,
-		privatePath: re,
+		secretTree: await Il(Z(h.length), ue.encryptionSecret, i.kdf),
+		keySchedule: ue.keySchedule,
+		privatePath: ie,
 		unappliedProposals: {},
-		historicalReceiverData: ge,
-		confirmationTag: ue,
+		historicalReceiverData: _e,
+		confirmationTag: de,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: he,
+		groupActiveState: ge,
 		clientConfig: n.clientConfig
 	};
-	return Nn(ae), Nn(le.encryptionSecret), Nn(le.joinerSecret), {
-		newState: ve,
-		welcome: me,
-		commit: de,
+	return In(oe), In(ue.encryptionSecret), In(ue.joinerSecret), {
+		newState: ye,
+		welcome: he,
+		commit: fe,
 		consumed: [
-			...pe,
-			..._e,
+			...me,
+			...ve,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function gd(e, t) {
+function xd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: jn(e)
+		reference: Pn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function _d(e, t, n, r, i, a, o, s, c, l) {
-	let u = await $l(e ? await bd(t, n, r, i, l, a) : await yd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => vd(i, e, r, c, a, t, u, o, s))) : [];
+async function Sd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await iu(e ? await Td(t, n, r, i, l, a) : await wd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Cd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function vd(e, t, n, r, i, a, o, s, c) {
-	let l = gc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await tu(await i.hpke.importPublicKey(a.initKey), o, {
+async function Cd(e, t, n, r, i, a, o, s, c) {
+	let l = xc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await ou(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Ga(a, i.hash),
+		newMember: await Xa(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function yd(e, t, n, r, i) {
-	return hl({
+async function wd(e, t, n, r, i) {
+	return bl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function bd(e, t, n, r, i, a) {
-	let o = I(ks)(r);
-	return await yd(e, t, n, [...i, {
+async function Td(e, t, n, r, i, a) {
+	let o = F(Ps)(r);
+	return await wd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function xd(e, t, n, r, i, a) {
+async function Ed(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6434,13 +6482,13 @@ async function xd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await pd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await vd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await od(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await dd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6455,67 +6503,67 @@ async function xd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Sd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = _c(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Cd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Dd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Sc(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of Od(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await $o(i, "UpdatePathNode", I(es)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await is(i, "UpdatePathNode", F(as)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new A("No overlap between provided private keys and update path");
+	throw new k("No overlap between provided private keys and update path");
 }
-function Cd(e, t) {
+function Od(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var wd = R([wc, ld], (e) => [e.wireformat, e.publicMessage]), Td = R([wc, Yl], (e) => [e.wireformat, e.welcome]), Ed = R([wc, $u], (e) => [e.wireformat, e.privateMessage]), Dd = R([wc, fl], (e) => [e.wireformat, e.groupInfo]), Od = R([wc, Va], (e) => [e.wireformat, e.keyPackage]), kd = (e) => {
+var kd = L([kc, md], (e) => [e.wireformat, e.publicMessage]), Ad = L([kc, eu], (e) => [e.wireformat, e.welcome]), jd = L([kc, id], (e) => [e.wireformat, e.privateMessage]), Md = L([kc, _l], (e) => [e.wireformat, e.groupInfo]), Nd = L([kc, Ka], (e) => [e.wireformat, e.keyPackage]), Pd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return wd(e);
-		case "mls_welcome": return Td(e);
-		case "mls_private_message": return Ed(e);
-		case "mls_group_info": return Dd(e);
-		case "mls_key_package": return Od(e);
+		case "mls_public_message": return kd(e);
+		case "mls_welcome": return Ad(e);
+		case "mls_private_message": return jd(e);
+		case "mls_group_info": return Md(e);
+		case "mls_key_package": return Nd(e);
 	}
-}, Ad = F(Tc, (e) => {
+}, Fd = P(Ac, (e) => {
 	switch (e) {
-		case "mls_public_message": return M(ud, (t) => ({
+		case "mls_public_message": return j(hd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return M(Xl, (t) => ({
+		case "mls_welcome": return j(tu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return M(ed, (t) => ({
+		case "mls_private_message": return j(ad, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return M(pl, (t) => ({
+		case "mls_group_info": return j(vl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return M(Ha, (t) => ({
+		case "mls_key_package": return j(qa, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), jd = I(R([qi, kd], (e) => [e.version, e])), Md = N([Ji, Ad], (e, t) => ({
+}), Id = F(L([Qi, Pd], (e) => [e.version, e])), Ld = M([$i, Fd], (e, t) => ({
 	...t,
 	version: e
-})), Nd = () => "accept";
+})), Rd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Pd(e, t, n, r, i = Nd) {
-	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await md(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function zd(e, t, n, r, i = Rd) {
+	if (t.content.epoch < e.groupContext.epoch) throw new D("Cannot process message, epoch too old");
+	let a = await yd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: jc(a.content.sender)
+				senderLeafIndex: Ic(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6523,16 +6571,16 @@ async function Pd(e, t, n, r, i = Nd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await Xu(e, a, a.content.proposal, r.hash),
+			newState: await td(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Fd(e, a, "mls_public_message", n, i, r);
+	return Bd(e, a, "mls_public_message", n, i, r);
 }
-async function Fd(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Hu(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function Bd(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new D("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await qu(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6544,10 +6592,10 @@ async function Fd(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Pu(await Nu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Pu(await Lu(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new D("Cannot verify commit leaf node because no commiter leaf index found");
+		zu(await Ru(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), zu(await Hu(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new D("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -6561,43 +6609,43 @@ async function Fd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Id(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [js(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await Xs(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await Wu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Sl(h, d, m, s.pskSecret, a.kdf);
-	if (!await rl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Bn("Could not verify confirmation tag");
-	let _ = await jl(Z(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Vd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Is(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await tc(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new D("Received content as commit, but not auth");
+	let m = await Yu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Dl(h, d, m, s.pskSecret, a.kdf);
+	if (!await cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Un("Could not verify confirmation tag");
+	let ee = await Il(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
-		reinit: ee
-	}, [ne, re] = Zu(e);
-	Nn(d), Nn(g.joinerSecret), Nn(g.encryptionSecret);
-	let ie = [...re, h];
+		reinit: te
+	}, [re, ie] = nd(e);
+	In(d), In(g.joinerSecret), In(g.encryptionSecret);
+	let ae = [...ie, h];
 	return {
 		newState: {
 			...e,
-			secretTree: _,
+			secretTree: ee,
 			ratchetTree: f,
 			privatePath: u,
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: ne,
+			historicalReceiverData: re,
 			unappliedProposals: {},
-			groupActiveState: te
+			groupActiveState: ne
 		},
 		actionTaken: c,
-		consumed: ie
+		consumed: ae
 	};
 }
-async function Id(e, t, n, r, i, a, o, s) {
+async function Vd(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await hc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Ld(s, i, Y(t.leafIndex), {
+		let s = await bc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Hd(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await Xs(s, r.hash),
+			treeHash: await tc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6607,9 +6655,9 @@ async function Id(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Ps(n, e.leafNode), c = fs(s), l = await hc(t, c, e, r.hash, !0), [u, d] = await Ld(l, i, c, {
+		let [t, s] = zs(n, e.leafNode), c = _s(s), l = await bc(t, c, e, r.hash, !0), [u, d] = await Hd(l, i, c, {
 			...a,
-			treeHash: await Xs(l, r.hash),
+			treeHash: await tc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6619,47 +6667,48 @@ async function Id(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Ld(e, t, n, r, i, a, o) {
-	let s = await Sd(e, t.privatePath, n, r, i, a, o), c = await au(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = ou(t.privatePath, await cu(c, t.privatePath.leafIndex, o)), u = c[hs(Z(e.length))];
-	if (u === void 0) throw new A("Could not find secret for root");
+async function Hd(e, t, n, r, i, a, o) {
+	let s = await Dd(e, t.privatePath, n, r, i, a, o), c = await uu(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = du(t.privatePath, await pu(c, t.privatePath.leafIndex, o)), u = c[bs(Z(e.length))];
+	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Rd = (e) => new Uint8Array(jd(e));
-function zd(e, t) {
-	let [n, r] = Md(e, 0) ?? [];
+var Ud = (e) => new Uint8Array(Id(e));
+function Wd(e, t) {
+	let [n, r] = Ld(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Bd({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Gd({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var Vd = class e {
+var Kd = class e {
 	groupId;
 	epoch;
 	ownLeaf;
+	committer;
 	leaves;
 	authenticator;
 	state;
 	suite;
-	constructor(e, t) {
+	constructor(e, t, n = null) {
 		this.state = {
 			...e,
 			historicalReceiverData: /* @__PURE__ */ new Map()
-		}, this.suite = t, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
+		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Bd(e.leaf)
+			...Gd(e.leaf)
 		}] : []);
-		let n = e.ratchetTree.flatMap((e) => e ? [Ie((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
-		if (new Set(n).size < n.length) throw Error("mls: two nodes have one encryption key");
+		let r = e.ratchetTree.flatMap((e) => e ? [Re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await yl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await wl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6667,8 +6716,8 @@ var Vd = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: zd(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await hd({
+			add: { keyPackage: Wd(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await bd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6677,8 +6726,8 @@ var Vd = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Rd(i),
-			welcome: a ? Rd({
+			commit: Ud(i),
+			welcome: a ? Ud({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6687,92 +6736,92 @@ var Vd = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = zd(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = Wd(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(r.epoch) !== this.epoch || !Fe(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(r.epoch) !== this.epoch || !Le(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Pd(this.state, n, fu, this.suite);
+		let { newState: i } = await zd(this.state, n, _u, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
-		let a = new e(i, this.suite), { leafIndex: o } = r.sender, [s, c] = [this, a].map((e) => e.leaves.find((e) => e.index === o));
-		if (!s || !c || !Fe(s.credential, c.credential) || !Fe(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
-		return a;
+		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
+		if (!s || !c || !Le(s.credential, c.credential) || !Le(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
+		return o;
 	}
 	erase() {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function Hd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Wa(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function qd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Ya(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Bd(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Gd(e.leafNode);
 }
-async function Ud(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Ka({
+async function Jd(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Za({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Wn],
+		ciphersuites: [qn],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, fa, [], t, e);
+	}, _a, [], t, e);
 	return {
-		keyPackage: Rd({
+		keyPackage: Ud({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new Vd(await qu(t, r, i, [], e), e),
-		join: async (t) => new Vd(await Gu(zd(t, "mls_welcome").welcome, r, i, fu, e), e),
-		renew: () => Ud(e, t, n)
+		createGroup: async (t) => new Kd(await Qu(t, r, i, [], e), e),
+		join: async (t) => new Kd(await Xu(Wd(t, "mls_welcome").welcome, r, i, _u, e), e),
+		renew: () => Jd(e, t, n)
 	};
 }
-async function Wd() {
-	let e = await Yn();
+async function Yd() {
+	let e = await Qn();
 	return {
-		newApplicant: async (t) => Ud(e, await e.signature.keygen(), t),
-		inspect: async (t) => Hd(zd(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Jd(e, await e.signature.keygen(), t),
+		inspect: async (t) => qd(Wd(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Gd;
-function Kd() {
-	return Gd ??= qd().catch((e) => (v("e2ee unsupported", String(e)), Gd = void 0, null)), Gd;
+var Xd;
+function Zd() {
+	return Xd ??= Qd().catch((e) => (_("e2ee unsupported", String(e)), Xd = void 0, null)), Xd;
 }
-async function qd() {
+async function Qd() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Wd();
-		return await e.inspect((await e.newApplicant(async () => y("self-test"))).keyPackage), e;
-	})(), Qr()]);
+		let e = await Yd();
+		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
+	})(), ii()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: Zr
+		createFrames: ri
 	};
 }
 // src/signaling.ts
-var Jd = /* @__PURE__ */ new Map([
-	[Or.takenOver, "replaced"],
-	[Or.violation, "refused"],
-	[Or.removed, "removed"],
-	[Or.expired, "expired"],
-	[Or.goingAway, "expired"]
-]), Yd = 6e3, Xd = 3e3, Zd = 64, Qd = [
+var $d = /* @__PURE__ */ new Map([
+	[Pr.takenOver, "replaced"],
+	[Pr.violation, "refused"],
+	[Pr.removed, "removed"],
+	[Pr.expired, "expired"],
+	[Pr.goingAway, "expired"]
+]), ef = 6e3, tf = 3e3, nf = 64, rf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], $d = /* @__PURE__ */ new Set([
+], af = /* @__PURE__ */ new Set([
 	"internal",
 	"rate_limited",
 	"too_many"
 ]);
-function ef(e, t) {
-	let n = Qd[Math.min(e, Qd.length - 1)] ?? 0;
+function of(e, t) {
+	let n = rf[Math.min(e, rf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-var tf = class {
+var sf = class {
 	url;
 	handler;
 	random;
@@ -6825,7 +6874,7 @@ var tf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Zd) {
+			if (this.pending.size >= nf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6841,7 +6890,7 @@ var tf = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(Xd);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(tf);
 	}
 	drop() {
 		this.state === "open" && this.dropped(0);
@@ -6862,16 +6911,16 @@ var tf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Er);
+			t = new WebSocket(this.url, Mr);
 		} catch {
 			e.failed(0);
 			return;
 		}
 		this.socket = t;
 		let n = (t, n) => {
-			v("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+			_("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		};
-		this.attemptTimer = setTimeout(() => n("timeout", 0), Yd), t.onopen = () => e.opened(t), t.onmessage = (e) => {
+		this.attemptTimer = setTimeout(() => n("timeout", 0), ef), t.onopen = () => e.opened(t), t.onmessage = (e) => {
 			let t = this.receive(String(e.data));
 			t !== "" && n(t, 0);
 		}, t.onclose = (e) => n("closed", e.code);
@@ -6889,14 +6938,14 @@ var tf = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = Jd.get(e);
+		let t = $d.get(e);
 		if (t) return this.end(t);
 		this.state = "resuming", this.droppedAt = Date.now(), this.attempt = 0, this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, ef(this.attempt++, this.random));
+		let n = Math.max(e, of(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -6908,12 +6957,12 @@ var tf = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), v("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						v("resume refused", e.code), this.detach(1e3), $d.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), af.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -6925,7 +6974,7 @@ var tf = class {
 				}));
 			},
 			failed: (e) => {
-				let t = Jd.get(e);
+				let t = $d.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -6977,7 +7026,7 @@ var tf = class {
 			this.pending.delete(t), this.socket === n && this.dropped(0);
 		}, e);
 	}
-}, nf = 1e4, rf = 100, af = class {
+}, cf = 1e4, lf = 100, uf = class {
 	url;
 	name;
 	hooks;
@@ -7013,7 +7062,7 @@ var tf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Er);
+		let t = new WebSocket(this.url, Mr);
 		this.socket = t, t.onopen = () => t.send(JSON.stringify({
 			id: 1,
 			type: "knock",
@@ -7029,17 +7078,17 @@ var tf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, nf);
+		}, cf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "lobby" && (v("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
+		this.tries = 0, e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= rf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, ef(this.tries++, Math.random)));
+			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= lf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, of(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7050,21 +7099,21 @@ var tf = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, of = {
+}, df = {
 	width: 1280,
 	height: 720
-}, sf = [
+}, ff = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function cf(e) {
+function pf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function lf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : of, o = Math.min(t, sf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function mf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : df, o = Math.min(t, ff.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = cf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = pf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7074,7 +7123,7 @@ function lf(e, t, n, r = t) {
 	});
 }
 // src/peer.ts
-var uf = class {
+var hf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7090,10 +7139,10 @@ var uf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && Xr
+			...t.frames && ni
 		}), this.pc.oniceconnectionstatechange = () => {
-			v("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
-		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => v("connection", this.pc.connectionState);
+			_("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => _("connection", this.pc.connectionState);
 	}
 	async answer(e) {
 		let t = "";
@@ -7150,7 +7199,7 @@ var uf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = lf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = mf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7160,14 +7209,14 @@ var uf = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			v("setParameters refused", String(e));
+			_("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, df = 12e3, ff = 5e3, pf = 6, mf = class {
+}, gf = 12e3, _f = 5e3, vf = 6, yf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7181,7 +7230,7 @@ var uf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(df);
+				this.wasConnected || this.later(gf);
 				break;
 			case "connected":
 			case "completed":
@@ -7204,26 +7253,26 @@ var uf = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, v("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(ff);
+		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(_f);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > pf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > vf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, hf = {
+}, bf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, gf = 200, _f = 1e3, vf = 16;
-function yf(e, t) {
+}, xf = 200, Sf = 1e3, Cf = 16;
+function wf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? hf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? bf);
 	return n;
 }
-var bf = class {
+var Tf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7239,7 +7288,7 @@ var bf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + gf - performance.now() : gf);
+		this.schedule(n ? this.sentAt + xf - performance.now() : xf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7247,7 +7296,7 @@ var bf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = xf(t, n), i = this.told.get(t);
+			let r = Ef(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7259,21 +7308,21 @@ var bf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Dr.tracksPerRequest) {
-			let n = e.slice(t, t + Dr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Nr.tracksPerRequest) {
+			let n = e.slice(t, t + Nr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
 	}
 	failed(e, t) {
-		if (v("view failed", t.code), t.code !== "session_gone") {
+		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || _f);
+			this.schedule(t.retryAfterMs || Sf);
 		}
 	}
 };
-function xf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / vf) * vf, Dr.viewPixels), a = {
+function Ef(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Cf) * Cf, Nr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7281,7 +7330,7 @@ function xf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Sf = {
+var Df = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7291,7 +7340,7 @@ var Sf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Cf = 1, wf = 4e3, Tf = 3e5, Ef = 3, Df = /* @__PURE__ */ new Set([
+}, Of = 1, kf = 4e3, Af = 3e5, jf = 3, Mf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7304,7 +7353,7 @@ var Sf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Of = class {
+]), Nf = class {
 	store;
 	publishing;
 	sinks;
@@ -7339,7 +7388,7 @@ var Sf = {
 		}
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new af(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new uf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7357,10 +7406,10 @@ var Sf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Kd()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Zd()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new tf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new sf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7372,7 +7421,7 @@ var Sf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Cf }
+			...c && { e2ee: Of }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7392,10 +7441,10 @@ var Sf = {
 		let n = 0;
 		do
 			await this.need().request("admit", {
-				knocks: e.slice(n, n + Dr.tracksPerRequest),
+				knocks: e.slice(n, n + Nr.tracksPerRequest),
 				refuse: t
 			});
-		while ((n += Dr.tracksPerRequest) < e.length);
+		while ((n += Nr.tracksPerRequest) < e.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7450,7 +7499,10 @@ var Sf = {
 		});
 	}
 	async record(e) {
-		await this.need().request(e ? "record.start" : "record.stop", {});
+		let t = this.encryption?.consent;
+		e && t?.grant(performance.now()), await this.need().request(e ? "record.start" : "record.stop", {}).catch((e) => {
+			throw t?.cancel(), e;
+		});
 	}
 	async restart() {
 		await this.need().request("restart", {});
@@ -7472,11 +7524,11 @@ var Sf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new bf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new mf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Tf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new yf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Ef ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < jf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7486,7 +7538,7 @@ var Sf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new uf(t.iceServers, {
+		let c = new hf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
@@ -7514,12 +7566,12 @@ var Sf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Wr(t, this.store, n, {
+		return new Xr(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
 			failed: (t) => {
-				v("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				_("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -7533,23 +7585,23 @@ var Sf = {
 				this.answer(e);
 				return;
 			case "media":
-				v("media", e.state), this.recovery?.server(e.state);
+				_("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				v("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				e.participant.broadcast || this.hooks.came(e.participant.name);
+				fe(e.participant) && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && !n.broadcast && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && fe(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -7563,11 +7615,11 @@ var Sf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), wf);
+				}), kf);
 				return;
 			}
 			case "moved":
-				v("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
+				_("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), this.hooks.role(e.role);
@@ -7576,7 +7628,7 @@ var Sf = {
 				e.from !== t.me && t.panel !== "chat" && this.hooks.wrote(e.name, e.text);
 				return;
 			case "recording":
-				t.recording.active && !e.recording.active && this.hooks.recordingOver(e.recording.ended ?? "");
+				!e.recording.active && (t.recording.active || e.recording.ended === "failed") && this.hooks.recordingOver(e.recording.ended ?? "");
 				return;
 			case "removed":
 				this.over(e.reason === "room_closed" ? "ended" : "removed");
@@ -7594,7 +7646,7 @@ var Sf = {
 		this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => v("no history", a(e).code));
+		}), (e) => _("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -7603,36 +7655,36 @@ var Sf = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			v("offer", e.number);
+			_("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), v("answered", e.number);
+				}), _("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				v("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				_("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(yf(this.store.get(), this.sizes));
+		this.views?.show(wf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(fe(this.store.get()));
+			let t = new Set(me(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Dr.tracksPerRequest) {
-				let r = n.slice(t, t + Dr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Nr.tracksPerRequest) {
+				let r = n.slice(t, t + Nr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (v("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -7658,7 +7710,7 @@ var Sf = {
 		}), e === "open" && this.hooks.back();
 	}
 	lost(e) {
-		switch (v("session lost", e), e) {
+		switch (_("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -7680,7 +7732,7 @@ var Sf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Tf, o = e;
+		let i = Date.now() + Af, o = e;
 		for (let e = 0;; e++) {
 			if (await new Promise((e) => setTimeout(e, o)), t !== this.stay) return;
 			try {
@@ -7689,9 +7741,9 @@ var Sf = {
 			} catch (n) {
 				if (t !== this.stay) return;
 				let r = a(n);
-				if (v("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (Df.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
-				o = Math.max(r.retryAfterMs, ef(e, Math.random));
+				if (_("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
+				if (Mf.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
+				o = Math.max(r.retryAfterMs, of(e, Math.random));
 			}
 		}
 	}
@@ -7708,12 +7760,12 @@ var Sf = {
 	tearDown() {
 		this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, kf = {
+}, Pf = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Af(e, t) {
-	for (let n of (t && kf[e]) ?? []) {
+async function Ff(e, t) {
+	for (let n of (t && Pf[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7734,7 +7786,7 @@ async function Af(e, t) {
 	return "";
 }
 // src/store.ts
-function jf(e, t) {
+function If(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7756,7 +7808,7 @@ function jf(e, t) {
 	};
 }
 // src/ui/picture.ts
-var Mf = class {
+var Lf = class {
 	video;
 	live;
 	shown = "";
@@ -7765,17 +7817,17 @@ var Mf = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Nf(this.video, null), !n)) return;
-		Nf(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), Rf(this.video, null), !n)) return;
+		Rf(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Nf(e, t) {
+function Rf(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var Pf = class {
+var zf = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -7853,7 +7905,7 @@ var Pf = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Ff(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Bf(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -7866,7 +7918,7 @@ var Pf = class {
 		this.changed(e);
 	}
 };
-function Ff({ video: e, width: t, height: n }) {
+function Bf({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -7877,73 +7929,73 @@ function Ff({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var If = !1, Lf = null, Rf = !1;
-function zf(e) {
-	If !== e && (If = e, Bf());
+var Vf = !1, Hf = null, Uf = !1;
+function Wf(e) {
+	Vf !== e && (Vf = e, Gf());
 }
-async function Bf() {
-	Rf || (If ? Lf || document.hidden || !("wakeLock" in navigator) || (Rf = !0, Lf = await navigator.wakeLock.request("screen").catch(() => null), Rf = !1, Lf?.addEventListener("release", () => {
-		Lf = null;
-	}), If || await Bf()) : (await Lf?.release().catch(() => void 0), Lf = null));
+async function Gf() {
+	Uf || (Vf ? Hf || document.hidden || !("wakeLock" in navigator) || (Uf = !0, Hf = await navigator.wakeLock.request("screen").catch(() => null), Uf = !1, Hf?.addEventListener("release", () => {
+		Hf = null;
+	}), Vf || await Gf()) : (await Hf?.release().catch(() => void 0), Hf = null));
 }
-document.addEventListener("visibilitychange", () => void Bf());
+document.addEventListener("visibilitychange", () => void Gf());
 // node_modules/@noble/hashes/utils.js
-function Vf(e) {
+function Kf(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Hf(e, t = "") {
+function qf(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Uf(e, t, n = "") {
-	let r = Vf(e), i = e?.length, a = t !== void 0;
+function Jf(e, t, n = "") {
+	let r = Kf(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Wf(e) {
+function Yf(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Hf(e.outputLen), Hf(e.blockLen);
+	qf(e.outputLen), qf(e.blockLen);
 }
-function Gf(e, t = !0) {
+function Xf(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Kf(e, t) {
-	Uf(e, void 0, "digestInto() output");
+function Zf(e, t) {
+	Jf(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function qf(e) {
+function Qf(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Jf(...e) {
+function $f(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Yf(e) {
+function ep(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Xf(e, t) {
+function tp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Zf = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Qf(e) {
+var np = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function rp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function $f(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Qf(e[t]);
+function ip(e) {
+	for (let t = 0; t < e.length; t++) e[t] = rp(e[t]);
 	return e;
 }
-var ep = Zf ? (e) => e : $f;
-function tp(e, t = {}) {
+var ap = np ? (e) => e : ip;
+function op(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var np = (e) => ({ oid: Uint8Array.from([
+var sp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -7955,7 +8007,7 @@ var np = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), rp = class {
+]) }), cp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -7963,20 +8015,20 @@ var np = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Wf(e), Uf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Yf(e), Jf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Jf(r);
+		this.oHash.update(r), $f(r);
 	}
 	update(e) {
-		return Gf(this), this.iHash.update(e), this;
+		return Xf(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Gf(this), Uf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Xf(this), Jf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -7993,31 +8045,31 @@ var np = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, ip = (e, t, n) => new rp(e, t).update(n).digest();
-ip.create = (e, t) => new rp(e, t);
+}, lp = (e, t, n) => new cp(e, t).update(n).digest();
+lp.create = (e, t) => new cp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function ap(e, t, n) {
-	return Wf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), ip(e, n, t);
+function up(e, t, n) {
+	return Yf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), lp(e, n, t);
 }
-var op = /* @__PURE__ */ Uint8Array.of(0), sp = /* @__PURE__ */ Uint8Array.of();
-function cp(e, t, n, r = 32) {
-	Wf(e), Hf(r, "length");
+var dp = /* @__PURE__ */ Uint8Array.of(0), fp = /* @__PURE__ */ Uint8Array.of();
+function pp(e, t, n, r = 32) {
+	Yf(e), qf(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = sp : Uf(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = ip.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) op[0] = e + 1, c.update(e === 0 ? sp : l).update(n).update(op).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Jf(l, op), o.slice(0, r);
+	n === void 0 ? n = fp : Jf(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = lp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) dp[0] = e + 1, c.update(e === 0 ? fp : l).update(n).update(dp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), $f(l, dp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function lp(e, t, n) {
+function mp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function up(e, t, n) {
+function hp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var dp = class {
+var gp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8029,27 +8081,27 @@ var dp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Yf(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = ep(this.buffer);
 	}
 	update(e) {
-		Gf(this), Uf(e);
+		Xf(this), Jf(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Yf(e);
+				let t = ep(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Gf(this), Kf(e, this), this.finished = !0;
+		Xf(this), Zf(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Jf(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, $f(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Yf(e), s = this.outputLen;
+		let o = ep(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8069,7 +8121,7 @@ var dp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, fp = /* @__PURE__ */ Uint32Array.from([
+}, _p = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8078,25 +8130,25 @@ var dp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), pp = /* @__PURE__ */ BigInt(2 ** 32 - 1), mp = /* @__PURE__ */ BigInt(32);
-function hp(e, t = !1) {
+]), vp = /* @__PURE__ */ BigInt(2 ** 32 - 1), yp = /* @__PURE__ */ BigInt(32);
+function bp(e, t = !1) {
 	return t ? {
-		h: Number(e & pp),
-		l: Number(e >> mp & pp)
+		h: Number(e & vp),
+		l: Number(e >> yp & vp)
 	} : {
-		h: Number(e >> mp & pp) | 0,
-		l: Number(e & pp) | 0
+		h: Number(e >> yp & vp) | 0,
+		l: Number(e & vp) | 0
 	};
 }
-function gp(e, t = !1) {
+function xp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = hp(e[a], t);
+		let { h: n, l: o } = bp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var _p = (e, t, n) => e << n | t >>> 32 - n, vp = (e, t, n) => t << n | e >>> 32 - n, yp = (e, t, n) => t << n - 32 | e >>> 64 - n, bp = (e, t, n) => e << n - 32 | t >>> 64 - n, xp = /* @__PURE__ */ Uint32Array.from([
+var Sp = (e, t, n) => e << n | t >>> 32 - n, Cp = (e, t, n) => t << n | e >>> 32 - n, wp = (e, t, n) => t << n - 32 | e >>> 64 - n, Tp = (e, t, n) => e << n - 32 | t >>> 64 - n, Ep = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8161,7 +8213,7 @@ var _p = (e, t, n) => e << n | t >>> 32 - n, vp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), Sp = /* @__PURE__ */ new Uint32Array(64), Cp = class extends dp {
+]), Dp = /* @__PURE__ */ new Uint32Array(64), Op = class extends gp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8182,37 +8234,37 @@ var _p = (e, t, n) => e << n | t >>> 32 - n, vp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Sp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Dp[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Sp[e - 15], n = Sp[e - 2], r = Xf(t, 7) ^ Xf(t, 18) ^ t >>> 3, i = Xf(n, 17) ^ Xf(n, 19) ^ n >>> 10;
-			Sp[e] = i + Sp[e - 7] + r + Sp[e - 16] | 0;
+			let t = Dp[e - 15], n = Dp[e - 2], r = tp(t, 7) ^ tp(t, 18) ^ t >>> 3, i = tp(n, 17) ^ tp(n, 19) ^ n >>> 10;
+			Dp[e] = i + Dp[e - 7] + r + Dp[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Xf(o, 6) ^ Xf(o, 11) ^ Xf(o, 25), u = l + t + lp(o, s, c) + xp[e] + Sp[e] | 0, d = (Xf(n, 2) ^ Xf(n, 13) ^ Xf(n, 22)) + up(n, r, i) | 0;
+			let t = tp(o, 6) ^ tp(o, 11) ^ tp(o, 25), u = l + t + mp(o, s, c) + Ep[e] + Dp[e] | 0, d = (tp(n, 2) ^ tp(n, 13) ^ tp(n, 22)) + hp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Jf(Sp);
+		$f(Dp);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Jf(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), $f(this.buffer);
 	}
-}, wp = class extends Cp {
-	A = fp[0] | 0;
-	B = fp[1] | 0;
-	C = fp[2] | 0;
-	D = fp[3] | 0;
-	E = fp[4] | 0;
-	F = fp[5] | 0;
-	G = fp[6] | 0;
-	H = fp[7] | 0;
+}, kp = class extends Op {
+	A = _p[0] | 0;
+	B = _p[1] | 0;
+	C = _p[2] | 0;
+	D = _p[3] | 0;
+	E = _p[4] | 0;
+	F = _p[5] | 0;
+	G = _p[6] | 0;
+	H = _p[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Tp = /* @__PURE__ */ tp(() => new wp(), /* @__PURE__ */ np(1)), { subtle: Ep } = crypto, Q = {
+}, Ap = /* @__PURE__ */ op(() => new kp(), /* @__PURE__ */ sp(1)), { subtle: jp } = crypto, Q = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8230,16 +8282,16 @@ var _p = (e, t, n) => e << n | t >>> 32 - n, vp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function Dp(e) {
+function Mp(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw w();
+			if (t < 1 || t > 3) throw C();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw w();
+		if (n + a > e.length) throw C();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -8249,64 +8301,64 @@ function Dp(e) {
 	return t;
 }
 function $(e, t) {
-	return Dp(Op(e, t));
+	return Mp(Np(e, t));
 }
-function Op(e, t) {
-	if (e?.tag !== t) throw w();
+function Np(e, t) {
+	if (e?.tag !== t) throw C();
 	return e.content;
 }
-function kp(e) {
+function Pp(e) {
 	let t = [], n = 0;
-	for (let r of Op(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Np(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Ap = (e) => String.fromCharCode(...e);
-function jp(e) {
-	let t = Ap(Op(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw w();
+var Fp = (e) => String.fromCharCode(...e);
+function Ip(e) {
+	let t = Fp(Np(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw C();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-var Mp = {
+var Lp = {
 	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
 	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
 	"1.3.101.112": "Ed25519",
 	"1.2.840.113549.1.1.11": "RSA SHA-256"
-}, Np = {
+}, Rp = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384"
 };
-function Pp(e) {
-	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = kp(t), i = r === "1.2.840.10045.2.1" ? Np[kp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
-	if (!e || !i) throw w();
+function zp(e) {
+	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Pp(t), i = r === "1.2.840.10045.2.1" ? Rp[Pp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
+	if (!e || !i) throw C();
 	return {
 		spki: e.whole,
 		kind: i
 	};
 }
-function Fp(e, t) {
-	return $(e, Q.sequence).flatMap((e) => Dp(e.content).flatMap((n) => {
+function Bp(e, t) {
+	return $(e, Q.sequence).flatMap((e) => Mp(e.content).flatMap((n) => {
 		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
 			Q.email,
 			Q.dns,
 			Q.uri,
 			Q.address
 		].includes(r.tag);
-		if (!a && t) throw w();
+		if (!a && t) throw C();
 		return a ? [{
 			permitted: e.tag === Q.permitted,
 			kind: r.tag,
-			base: Ap(r.content).toLowerCase()
+			base: Fp(r.content).toLowerCase()
 		}] : [];
 	}));
 }
-function Ip(e, { names: t, others: n }) {
+function Vp(e, { names: t, others: n }) {
 	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
 	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
 }
-function Lp(e) {
-	let t = Dp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
-	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw w();
+function Hp(e) {
+	let t = Mp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
+	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw C();
 	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
 		names: [],
 		others: [],
@@ -8316,123 +8368,123 @@ function Lp(e) {
 		server: !0
 	}, h = u.find((e) => e.tag === Q.extensions);
 	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
-		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Dp(Op(t[n ? 2 : 1], Q.octets));
-		switch (kp(t[0])) {
+		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Mp(Np(t[n ? 2 : 1], Q.octets));
+		switch (Pp(t[0])) {
 			case "2.5.29.17": {
 				let e = $(r, Q.sequence);
-				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Ap(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
+				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Fp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
 				break;
 			}
 			case "2.5.29.19": {
 				let [e, t] = $(r, Q.sequence);
-				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Op(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
+				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Np(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
 				break;
 			}
 			case "2.5.29.37":
-				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(kp(e)));
+				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Pp(e)));
 				break;
 			case "2.5.29.15":
-				p = !!((Op(r, Q.bits)[1] ?? 0) & 4);
+				p = !!((Np(r, Q.bits)[1] ?? 0) & 4);
 				break;
 			case "2.5.29.30":
-				m.limits = Fp(r, n);
+				m.limits = Bp(r, n);
 				break;
-			default: if (n) throw w();
+			default: if (n) throw C();
 		}
 	}
-	if (!o || !c) throw w();
+	if (!o || !c) throw C();
 	return {
 		der: e,
 		...m,
 		authority: m.authority && p,
-		from: jp(d),
-		until: jp(f),
-		publicKey: Pp(l),
+		from: Ip(d),
+		until: Ip(f),
+		publicKey: zp(l),
 		issuer: o.whole,
 		subject: c.whole,
 		signed: n.whole,
-		scheme: Mp[kp($(r, Q.sequence)[0])] ?? null,
-		signature: Op(i, Q.bits).slice(1)
+		scheme: Lp[Pp($(r, Q.sequence)[0])] ?? null,
+		signature: Np(i, Q.bits).slice(1)
 	};
 }
-function Rp(e, t) {
+function Up(e, t) {
 	let n = new Uint8Array(2 * t);
-	return $(Dp(e)[0], Q.sequence).forEach((e, r) => {
-		let i = Op(e, Q.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw w();
+	return $(Mp(e)[0], Q.sequence).forEach((e, r) => {
+		let i = Np(e, Q.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw C();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function zp(e, t, n, r) {
+async function Wp(e, t, n, r) {
 	let [i = "", a = ""] = t.split(" ");
 	if (i === "ECDSA") {
 		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
-		let t = await Ep.importKey("spki", e.spki, {
+		let t = await jp.importKey("spki", e.spki, {
 			name: i,
 			namedCurve: e.kind
 		}, !1, ["verify"]);
-		return Ep.verify({
+		return jp.verify({
 			name: i,
 			hash: a
-		}, t, Rp(r, e.kind === "P-256" ? 32 : 48), n);
+		}, t, Up(r, e.kind === "P-256" ? 32 : 48), n);
 	}
-	if (i === "Ed25519") return e.kind === i && Ep.verify(i, await Ep.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
+	if (i === "Ed25519") return e.kind === i && jp.verify(i, await jp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
 	if (e.kind !== "RSA") return !1;
-	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Ep.importKey("spki", e.spki, {
+	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await jp.importKey("spki", e.spki, {
 		name: o,
 		hash: a
 	}, !1, ["verify"]);
-	return Ep.verify({
+	return jp.verify({
 		name: o,
 		saltLength: 32
 	}, s, r, n);
 }
-var Bp = {
+var Gp = {
 	"P-256": "ECDSA SHA-256",
 	"P-384": "ECDSA SHA-384",
 	Ed25519: "Ed25519",
 	RSA: "RSA-PSS SHA-256"
 };
-function Vp(e, t, n) {
-	return zp(e.publicKey, Bp[e.publicKey.kind], t, n);
+function Kp(e, t, n) {
+	return Wp(e.publicKey, Gp[e.publicKey.kind], t, n);
 }
-async function Hp(e, t, n) {
-	let [r, ...i] = e.map(Lp), a = t.map(Lp), o = (e) => n >= e.from && n <= e.until;
+async function qp(e, t, n) {
+	let [r, ...i] = e.map(Hp), a = t.map(Hp), o = (e) => n >= e.from && n <= e.until;
 	if (!r?.server || !o(r)) return null;
 	let s = r;
 	for (let t = 0; t <= e.length; t++) {
 		let e = s;
-		if (a.some((t) => Fe(t.der, e.der))) return r;
+		if (a.some((t) => Le(t.der, e.der))) return r;
 		let n;
-		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Fe(s.subject, e.issuer) || !e.scheme || !Ip(s, r) || await zp(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
+		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Le(s.subject, e.issuer) || !e.scheme || !Vp(s, r) || await Wp(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
 		if (!n) return null;
 		s = n;
 	}
 	return null;
 }
 // src/account/hpke.ts
-var Up = new Gt(), Wp = new Kt();
-async function Gp(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Jp(e, t, a, i).createSenderContext({
-		recipientPublicKey: qp,
+var Jp = new Jt(), Yp = new Yt();
+async function Xp(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await $p(e, t, a, i).createSenderContext({
+		recipientPublicKey: Qp,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Yp(o)
+		context: em(o)
 	};
 }
-async function Kp(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Jp(e, t, a, r).createRecipientContext({
-		recipientKey: qp,
+async function Zp(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await $p(e, t, a, r).createRecipientContext({
+		recipientKey: Qp,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Yp(o);
+	return a.fill(0), em(o);
 }
-var qp = {};
-function Jp({ id: e }, t, n, r) {
-	return new xn({
+var Qp = {};
+function $p({ id: e }, t, n, r) {
+	return new wn({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8441,48 +8493,48 @@ function Jp({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Cn(),
+		kdf: new En(),
 		aead: t
 	});
 }
-function Yp(e) {
+function em(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(y(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var Xp = BigInt(0), Zp = BigInt(1), Qp = BigInt(2), $p = BigInt(7), em = BigInt(256), tm = BigInt(113), nm = [], rm = [], im = [];
-for (let e = 0, t = Zp, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], nm.push(2 * (5 * r + n)), rm.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Xp;
-	for (let e = 0; e < 7; e++) t = (t << Zp ^ (t >> $p) * tm) % em, t & Qp && (i ^= Zp << (Zp << BigInt(e)) - Zp);
-	im.push(i);
+var tm = BigInt(0), nm = BigInt(1), rm = BigInt(2), im = BigInt(7), am = BigInt(256), om = BigInt(113), sm = [], cm = [], lm = [];
+for (let e = 0, t = nm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], sm.push(2 * (5 * r + n)), cm.push((e + 1) * (e + 2) / 2 % 64);
+	let i = tm;
+	for (let e = 0; e < 7; e++) t = (t << nm ^ (t >> im) * om) % am, t & rm && (i ^= nm << (nm << BigInt(e)) - nm);
+	lm.push(i);
 }
-var am = gp(im, !0), om = am[0], sm = am[1], cm = (e, t, n) => n > 32 ? yp(e, t, n) : _p(e, t, n), lm = (e, t, n) => n > 32 ? bp(e, t, n) : vp(e, t, n);
-function um(e, t = 24) {
+var um = xp(lm, !0), dm = um[0], fm = um[1], pm = (e, t, n) => n > 32 ? wp(e, t, n) : Sp(e, t, n), mm = (e, t, n) => n > 32 ? Tp(e, t, n) : Cp(e, t, n);
+function hm(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = cm(a, o, 1) ^ n[r], c = lm(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = pm(a, o, 1) ^ n[r], c = mm(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = rm[n], a = cm(t, i, r), o = lm(t, i, r), s = nm[n];
+			let r = cm[n], a = pm(t, i, r), o = mm(t, i, r), s = sm[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= om[r], e[1] ^= sm[r];
+		e[0] ^= dm[r], e[1] ^= fm[r];
 	}
-	Jf(n);
+	$f(n);
 }
-var dm = class e {
+var gm = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8495,17 +8547,17 @@ var dm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Hf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = qf(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, qf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Qf(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		ep(this.state32), um(this.state32, this.rounds), ep(this.state32), this.posOut = 0, this.pos = 0;
+		ap(this.state32), hm(this.state32, this.rounds), ap(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Gf(this), Uf(e);
+		Xf(this), Jf(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8521,7 +8573,7 @@ var dm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Gf(this, !1), Uf(e), this.finish();
+		Xf(this, !1), Jf(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8535,94 +8587,94 @@ var dm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Hf(e), this.xofInto(new Uint8Array(e));
+		return qf(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Kf(e, this), this.finished) throw Error("digest() was already called");
+		if (Zf(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Jf(this.state);
+		this.destroyed = !0, $f(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, fm = /* @__PURE__ */ ((e, t, n, r = {}) => tp(() => new dm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ np(8)), { subtle: pm } = crypto, mm = pm, hm = { name: "ML-KEM-768" }, gm = "raw-public", _m = async (e, t) => new Uint8Array(await pm.deriveBits({
+}, _m = /* @__PURE__ */ ((e, t, n, r = {}) => op(() => new gm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ sp(8)), { subtle: vm } = crypto, ym = vm, bm = { name: "ML-KEM-768" }, xm = "raw-public", Sm = async (e, t) => new Uint8Array(await vm.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), vm = async (e, t = "raw") => new Uint8Array(await pm.exportKey(t, e)), ym = new Sn(), bm = {
-	id: ym.id,
+}, e, 256)), Cm = async (e, t = "raw") => new Uint8Array(await vm.exportKey(t, e)), wm = new Tn(), Tm = {
+	id: wm.id,
 	async generate() {
-		let e = await pm.generateKey({
+		let e = await vm.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return xm(e.privateKey, await vm(e.publicKey));
+		return Em(e.privateKey, await Cm(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await ym.encap({ recipientPublicKey: await Sm(e) });
+		let { enc: t, sharedSecret: n } = await wm.encap({ recipientPublicKey: await Dm(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function xm(e, t) {
+function Em(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Sm(t)
+				publicKey: await Dm(t)
 			};
-			return new Uint8Array(await ym.decap({
+			return new Uint8Array(await wm.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw w();
+				throw C();
 			}));
 		}
 	};
 }
-var Sm = (e) => ym.deserializePublicKey(e).catch(() => {
-	throw w();
-}), Cm = 1184, wm = 1088, Tm = {
+var Dm = (e) => wm.deserializePublicKey(e).catch(() => {
+	throw C();
+}), Om = 1184, km = 1088, Am = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([pm.generateKey(hm, !1, ["encapsulateBits", "decapsulateBits"]), pm.generateKey("X25519", !1, ["deriveBits"])]);
-		return Em(async (t) => new Uint8Array(await mm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await vm(e.publicKey, gm), await vm(t.publicKey)));
+		let [e, t] = await Promise.all([vm.generateKey(bm, !1, ["encapsulateBits", "decapsulateBits"]), vm.generateKey("X25519", !1, ["deriveBits"])]);
+		return jm(async (t) => new Uint8Array(await ym.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Cm(e.publicKey, xm), await Cm(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw w();
-		let t = e.slice(Cm), [n, r, i] = await Promise.all([
-			pm.importKey(gm, e.slice(0, Cm), hm, !0, ["encapsulateBits"]).catch(() => {
-				throw w();
+		if (e.length !== 1216) throw C();
+		let t = e.slice(Om), [n, r, i] = await Promise.all([
+			vm.importKey(xm, e.slice(0, Om), bm, !0, ["encapsulateBits"]).catch(() => {
+				throw C();
 			}),
-			pm.importKey("raw", t, "X25519", !0, []),
-			pm.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await mm.encapsulateBits("ML-KEM-768", n), s = await vm(i.publicKey), c = Dm(new Uint8Array(a), await _m(i.privateKey, r), s, t);
+			vm.importKey("raw", t, "X25519", !0, []),
+			vm.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await ym.encapsulateBits("ML-KEM-768", n), s = await Cm(i.publicKey), c = Mm(new Uint8Array(a), await Sm(i.privateKey, r), s, t);
 		return {
-			enc: b(new Uint8Array(o), s),
+			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Em(e, t, n) {
+function jm(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw w();
-			let i = r.slice(wm), a = await pm.importKey("raw", i, "X25519", !0, []);
-			return Dm(await e(r.slice(0, wm)), await _m(t, a), i, n.slice(Cm));
+			if (r.length !== 1120) throw C();
+			let i = r.slice(km), a = await vm.importKey("raw", i, "X25519", !0, []);
+			return Mm(await e(r.slice(0, km)), await Sm(t, a), i, n.slice(Om));
 		}
 	};
 }
-function Dm(e, t, n, r) {
-	let i = b(e, t, n, r, y("\\.//^\\")), a = fm(i);
+function Mm(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = _m(i);
 	for (let n of [
 		e,
 		t,
@@ -8630,86 +8682,86 @@ function Dm(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Om;
-function km() {
-	return Om ??= Tm.generate().then(() => !0, () => !1), Om;
+var Nm;
+function Pm() {
+	return Nm ??= Am.generate().then(() => !0, () => !1), Nm;
 }
 // src/account/channel.ts
-var { subtle: Am } = crypto, jm = {
+var { subtle: Fm } = crypto, Im = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Mm = {
+}, Lm = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Nm = 1, Pm = 204800, Fm = 7948800, Im = 16, Lm = 25, Rm = 16, zm = (e, t) => y(`sotto ${e} 1 ${t}`), Bm = x(0, 1);
-async function Vm(e, t, n) {
-	let r = new Re(t);
-	if (r.integer(1) !== jm.identity) throw w();
+}, Rm = 1, zm = 204800, Bm = 7948800, Vm = 16, Hm = 25, Um = 16, Wm = (e, t) => v(`sotto ${e} 1 ${t}`), Gm = b(0, 1);
+async function Km(e, t, n) {
+	let r = new Be(t);
+	if (r.integer(1) !== Im.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw w();
+	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Hp(s, e.roots, n);
+	let l = await qp(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Vp(l, b(zm(e.service, "identity"), Bm, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new Re(a);
-	if (u.integer(1) !== Nm) throw w();
+	if (!await Kp(l, y(Wm(e.service, "identity"), Gm, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new Be(a);
+	if (u.integer(1) !== Rm) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw w();
+		if (m.has(e)) throw C();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Fm) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Bm) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await Le(a),
+		hash: await ze(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function Hm(e) {
-	if (e.keys.has(1) && await km()) return {
+async function qm(e) {
+	if (e.keys.has(1) && await Pm()) return {
 		suite: 1,
-		kem: Tm
+		kem: Am
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: bm
+		kem: Tm
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Um(e, t, n) {
-	let r = await n.generate(), i = b(x(jm.open, 1), x(Nm, 1), x(t, 2), e.hash), { enc: a, context: o } = await Gp(n, Up, e.keys.get(t), b(zm(e.service, "open"), Bm, i)), s = b(i, Pe(a), Pe(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Jm(e, t, n) {
+	let r = await n.generate(), i = y(b(Im.open, 1), b(Rm, 1), b(t, 2), e.hash), { enc: a, context: o } = await Xp(n, Jp, e.keys.get(t), y(Wm(e.service, "open"), Gm, i)), s = y(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Wm(e.service, n, r, c, s, t)
+		finish: (t) => Ym(e.service, n, r, c, s, t)
 	};
 }
-async function Wm(e, t, n, r, a, o) {
-	let s = new Re(o);
-	if (s.integer(1) !== jm.accept) throw w();
-	let c = s.take(Im), l = s.bytes16(), u = s.take(32);
+async function Ym(e, t, n, r, a, o) {
+	let s = new Be(o);
+	if (s.integer(1) !== Im.accept) throw C();
+	let c = s.take(Vm), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Gm(e, r, await (await Kp(t, Wp, n, l, b(zm(e, "accept"), Bm, await Le(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!Fe(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Km(e, c, d.binding, d.toService, d.toClient);
+	let d = await Xm(e, r, await (await Zp(t, Yp, n, l, y(Wm(e, "accept"), Gm, await ze(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!Le(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new Zm(e, c, d.binding, d.toService, d.toClient);
 }
-async function Gm(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Le(b(zm(e, "transcript"), Bm, ...a)), s = ap(Tp, n, t);
+async function Xm(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ze(y(Wm(e, "transcript"), Gm, ...a)), s = up(Ap, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => cp(Tp, s, b(zm(e, t), Bm, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Am.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => pp(Ap, s, y(Wm(e, t), Gm, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Fm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -8722,7 +8774,7 @@ async function Gm(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Km = class {
+var Zm = class {
 	id;
 	binding;
 	service;
@@ -8734,17 +8786,17 @@ var Km = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = b(x(jm.data, 1), this.id, x(this.sent++, 8));
-		if (t.length + e.length + Rm > Pm) throw new i("too_large");
-		return b(t, new Uint8Array(await Am.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Im.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Um > zm) throw new i("too_large");
+		return y(t, new Uint8Array(await Fm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Lm);
-		if (!Fe(t, b(x(jm.data, 1), this.id, x(this.came++, 8)))) throw w();
+		let t = e.slice(0, Hm);
+		if (!Le(t, y(b(Im.data, 1), this.id, b(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await Am.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Lm)));
+			return new Uint8Array(await Fm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Hm)));
 		} catch {
-			throw w();
+			throw C();
 		}
 	}
 	parameters(e, t, n) {
@@ -8754,21 +8806,21 @@ var Km = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: b(zm(this.service, "frame"), Bm, x(e, 1), n)
+			additionalData: y(Wm(this.service, "frame"), Gm, b(e, 1), n)
 		};
 	}
 };
-function qm(e) {
-	let t = y(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+function Qm(e) {
+	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
+var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Mm.busy ? "busy" : e === Mm.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Lm.busy ? "busy" : e === Lm.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Qm = class {
+}, rh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -8796,7 +8848,7 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === jm.reset) throw new Zm(t[t.length - 1] ?? 0);
+		if (t[0] === Im.reset) throw new nh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -8807,7 +8859,7 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, $m = class {
+}, ih = class {
 	session;
 	since = Date.now();
 	frames;
@@ -8820,7 +8872,7 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Xm;
+		return !this.over && Date.now() - this.since < th;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -8828,7 +8880,7 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(qm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Qm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -8839,14 +8891,14 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(jm.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Ym));
+				let e = await this.session.open(await this.frames.expect(Im.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), eh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, eh = class {
+}, ah = class {
 	way;
 	peer = null;
 	line = null;
@@ -8854,11 +8906,11 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Jm;
+		let n = Date.now() + $m;
 		for (let r = 0;; r++) {
-			let a = await th(n, this.open());
+			let a = await oh(n, this.open());
 			try {
-				return await th(n, a.ask(typeof e == "function" ? await e() : e));
+				return await oh(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (!t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -8875,25 +8927,25 @@ var Jm = 2e4, Ym = 6e4, Xm = 33e5, Zm = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Zm) || t.reason !== Mm.identity || e > 0) throw t;
+			if (!(t instanceof nh) || t.reason !== Lm.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Qm(o);
-			await th(Date.now() + Jm, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([jm.identify])), this.peer = await Vm(n, await e.expect(jm.identity), Date.now()));
-			let { suite: t, kem: a } = await Hm(this.peer), s = await Um(this.peer, t, a);
+			let e = new rh(o);
+			await oh(Date.now() + $m, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Im.identify])), this.peer = await Km(n, await e.expect(Im.identity), Date.now()));
+			let { suite: t, kem: a } = await qm(this.peer), s = await Jm(this.peer, t, a);
 			e.send(s.frame);
-			let c = new $m(e, await s.finish(await e.expect(jm.accept)), i);
+			let c = new ih(e, await s.finish(await e.expect(Im.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function th(e, t) {
+async function oh(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -8904,12 +8956,12 @@ async function th(e, t) {
 	}
 }
 // src/account/identity.ts
-var nh = class {
+var sh = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new eh({
+		this.domain = e.domain, this.asking = new ah({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -8927,9 +8979,9 @@ var nh = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw rh(r);
+			throw ch(r);
 		}
-		throw rh({
+		throw ch({
 			status: r,
 			headers: i,
 			body: {
@@ -8943,16 +8995,16 @@ var nh = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = dr());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = gr());
 		let s = await this.asking.ask(async () => {
-			let a = r && await ur(r, {
+			let a = r && await hr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: dr(),
+				id: gr(),
 				method: e,
 				path: t,
 				headers: {
@@ -8969,34 +9021,34 @@ var nh = class {
 		};
 	}
 };
-function rh({ headers: e, body: t }) {
+function ch({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var ih = 16, ah = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await Le(b(y(e), x(0, 1), t))).subarray(0, ih))));
-async function oh(e) {
-	return (await ah(e)).join(".");
+var lh = 16, uh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ze(y(v(e), b(0, 1), t))).subarray(0, lh))));
+async function dh(e) {
+	return (await uh(e)).join(".");
 }
-async function sh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ch(e, n) : e, s = new nh(o, r, i);
+async function fh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ph(e, n) : e, s = new sh(o, r, i);
 	try {
-		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await oh(o),
+				fingerprint: await dh(o),
 				basis: a
 			},
-			keys: n.map(C),
+			keys: n.map(S),
 			clockOffsetMs: r
 		};
 	} finally {
 		s.close();
 	}
 }
-async function ch(e, t) {
-	let n = await ah(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function ph(e, t) {
+	let n = await uh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9004,7 +9056,7 @@ async function ch(e, t) {
 	};
 }
 // src/account/trust.ts
-async function lh(e) {
+async function mh(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9017,25 +9069,25 @@ async function lh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return uh(await t.json().catch(() => null));
+	return hh(await t.json().catch(() => null));
 }
-function uh(e) {
+function hh(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => C(String(e)))
+		roots: n.map((e) => S(String(e)))
 	};
 }
 // sdk/src/identity.ts
-function dh(e, t) {
+function gh(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await lh((e, t) => fetch(n + String(e), t));
+			let e = await mh((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return sh({
+			return fh({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9045,11 +9097,11 @@ function dh(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function fh(e) {
-	let t = new ph(e);
+async function _h(e) {
+	let t = new vh(e);
 	return await t.join(), t;
 }
-var ph = class {
+var vh = class {
 	store;
 	media;
 	publishing;
@@ -9068,7 +9120,7 @@ var ph = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = jf(ne(n, "en"), re);
+		let { get: c, subscribe: l, dispatch: u } = If(re(n, "en"), ie);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9076,37 +9128,37 @@ var ph = class {
 		}, u({
 			type: "encryption",
 			update: { set: { pin: o ?? "" } }
-		}), this.media = new De((e) => this.publishing.ended(e));
+		}), this.media = new ke((e) => this.publishing.ended(e));
 		let d = navigator.mediaCapabilities;
-		this.publishing = new Me(this.store, this.media, {
+		this.publishing = new Pe(this.store, this.media, {
 			codec: a,
-			scalability: Af(a, d?.encodingInfo.bind(d)),
+			scalability: Ff(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), this.speakers.hidden = !0, this.sinks = new Se(this.speakers, (e) => this.store.dispatch({
+		}), this.speakers.hidden = !0, this.sinks = new we(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Of(this.store, this.publishing, this.sinks, {
-			socket: Ce(e),
+		})), this.stay = new Nf(this.store, this.publishing, this.sinks, {
+			socket: Te(e),
 			client: "sdk/1",
-			identity: dh(e, s),
+			identity: gh(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Sf), l((e) => {
-			this.draw(e), zf(e.screen === "meeting"), this.emit("change", this);
+		}, Df), l((e) => {
+			this.draw(e), Wf(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new Pf((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new zf((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9140,7 +9192,7 @@ var ph = class {
 		return this.store.get().role;
 	}
 	get people() {
-		return de(this.store.get());
+		return pe(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -9149,7 +9201,7 @@ var ph = class {
 		return this.store.get().chat;
 	}
 	get connection() {
-		return hh(this.store.get());
+		return bh(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9161,13 +9213,13 @@ var ph = class {
 		return this.publishing.set(e, t);
 	}
 	devices() {
-		return je();
+		return Ne();
 	}
 	async use(e, { id: t }) {
-		ye(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
+		xe(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = mh(t, n), i = new Mf(e, (t) => {
+		let r = yh(t, n), i = new Lf(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9175,7 +9227,7 @@ var ph = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(me(this.store.get()), mh(e, t))?.track ?? null;
+		return this.find(ge(this.store.get()), yh(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9193,7 +9245,7 @@ var ph = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", bh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9209,7 +9261,7 @@ var ph = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = me(e);
+		let t = ge(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -9224,8 +9276,8 @@ var ph = class {
 			track: r
 		};
 	}
-}, mh = (e, t) => t === "screen" ? `${e}/screen` : e, hh = ({ link: e, media: t }) => ({
+}, yh = (e, t) => t === "screen" ? `${e}/screen` : e, bh = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, ph as Meeting, r as SottoRoom, fh as join };
+export { i as Failure, vh as Meeting, r as SottoRoom, _h as join };

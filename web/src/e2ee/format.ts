@@ -4,6 +4,7 @@
 import type { LeafProof } from '../account/attestation';
 import { Reader, concat, equal, integer, utf8 } from '../account/bytes';
 import type { Bytes } from '../account/bytes';
+import type { LeafIdentity } from './mls';
 import type { GroupMember, Pin } from './status';
 
 const groupIdPrefix = utf8('sotto1');
@@ -60,6 +61,15 @@ export function parseCredential(credential: Uint8Array): GroupMember {
   const { participant, name } = parseObject(credential);
   if (typeof participant !== 'string' || participant === '' || typeof name !== 'string') throw new Error('e2ee: malformed credential');
   return { participant, name: sanitizeName(name) };
+}
+
+/** The member that a leaf or KeyPackage stands for. Throws if its credential is malformed. */
+export function parseMember({ credential, signatureKey }: LeafIdentity): GroupMember {
+  const member = parseCredential(credential);
+  const { connector, admittedBy } = parseObject(credential);
+  if (connector === undefined) return member;
+  if (typeof connector !== 'string' || connector === '' || typeof admittedBy !== 'string' || admittedBy === '') throw new Error('e2ee: malformed credential');
+  return { ...member, connector: { admittedBy, key: btoa(String.fromCharCode(...signatureKey)) } };
 }
 
 /** Six groups of five digits from an epoch authenticator. */

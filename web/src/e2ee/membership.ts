@@ -4,7 +4,7 @@
 import type { LeafProof } from '../account/attestation';
 import { base64url, equal, fromBase64 } from '../account/bytes';
 import type { E2EEAdd, E2EETaskEvent } from '../wire';
-import { encodeCredential, newGroupId, parseCredential, parseGroupId } from './format';
+import { encodeCredential, newGroupId, parseCredential, parseGroupId, parseMember } from './format';
 import type { Applicant, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
 import { isWeaker } from './status';
 import type { AlarmKind, GroupMember, MembershipChange, Pin } from './status';
@@ -136,7 +136,7 @@ export class Membership {
   private async isAcceptable({ participant, keyPackage }: E2EEAdd): Promise<boolean> {
     try {
       const leaf = await this.mls.inspect(fromBase64(keyPackage));
-      const member = parseCredential(leaf.credential);
+      const member = parseMember(leaf);
       if (this.isImpostor(leaf)) this.hooks.refusedImpostor(member);
       return member.participant === participant && !this.isImpostor(leaf) && this.hooks.mayAdd(member);
     } catch {
@@ -158,6 +158,7 @@ export class Membership {
     const impostor = mls.leaves.find((leaf) => this.isImpostor(leaf));
     if (impostor) throw new Violation('impostor', 'a participant has another signature key', parseCredential(impostor.credential).name);
     const epoch = { number, mls, members: membersOf(mls) };
+    checkConnectors(this.entered, epoch, pin);
     for (const leaf of mls.leaves) this.signatureKeys.set(parseCredential(leaf.credential).participant, leaf.signatureKey);
     this.leave();
     this.entered = epoch;
@@ -166,8 +167,22 @@ export class Membership {
   }
 }
 
+// A Welcome does not show which member added a connector; its credential then has to do.
+function checkConnectors(before: Epoch | null, { mls, members }: Epoch, pin: Pin): void {
+  const committer = mls.committer === null ? undefined : members.get(mls.committer);
+  for (const [leaf, { participant, connector }] of members) {
+    if (!connector) continue;
+    if (pin === 'zero-trust') throw new Violation('downgrade', 'a Zero-Trust group has a connector');
+    const known = before?.members.get(leaf);
+    const isNew = known?.participant !== participant || known.connector?.key !== connector.key;
+    if (committer && (committer.connector || (isNew && committer.participant !== connector.admittedBy))) {
+      throw new Violation('connector', 'a connector commits, or was added by another member than its host');
+    }
+  }
+}
+
 function membersOf({ leaves }: MlsEpoch): Map<number, GroupMember> {
-  const members = new Map(leaves.map((leaf) => [leaf.index, parseCredential(leaf.credential)]));
+  const members = new Map(leaves.map((leaf) => [leaf.index, parseMember(leaf)]));
   if (new Set([...members.values()].map((m) => m.participant)).size < members.size) throw new Violation('hidden', 'two leaves name one participant');
   if (leaves.some((leaf) => leaf.index >= maxLeaves)) throw new Violation('handshake', 'the group is too large');
   return members;
@@ -182,7 +197,9 @@ export function changesBetween(before: Epoch | null, after: Epoch, restarted: bo
   };
   return [
     ...(restarted ? [{ at, kind: 'restarted' as const, name: '' }] : []),
-    ...onlyIn(before, after).map(({ name }) => ({ at, kind: 'removed' as const, name })),
-    ...onlyIn(after, before).map(({ name, participant }) => ({ at, kind: 'added' as const, name, ...(!listed(participant) && { unlisted: true }) })),
+    ...onlyIn(before, after).map(({ name, connector }) => ({ at, kind: 'removed' as const, name, ...(connector && { connector: true }) })),
+    ...onlyIn(after, before).map(({ name, participant, connector }) => ({
+      at, kind: 'added' as const, name, ...(!listed(participant) && { unlisted: true }), ...(connector && { connector: true }),
+    })),
   ];
 }

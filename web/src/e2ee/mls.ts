@@ -26,6 +26,8 @@ export interface MlsEpoch {
   readonly groupId: Uint8Array;
   readonly epoch: number;
   readonly ownLeaf: number;
+  /** The leaf whose commit `process` took to this epoch; null if the epoch was entered otherwise. */
+  readonly committer: number | null;
   readonly leaves: readonly Leaf[];
   readonly authenticator: Uint8Array;
   exportSecret(label: string, context: Uint8Array, length: number): Promise<Bytes>;

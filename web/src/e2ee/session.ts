@@ -10,6 +10,7 @@ import type { Store } from '../store';
 import { trace } from '../trace';
 import type { E2EETaskEvent, EncryptionState, FallbackCause, JoinOK, ServerEvent } from '../wire';
 import { ChatKeys } from './chatkeys';
+import { ConnectorConsent } from './connectors';
 import { securityCode } from './format';
 import type { FrameCrypto, FrameHooks, SlotReport } from './frames';
 import { FrameWatch } from './framewatch';
@@ -21,7 +22,7 @@ import { Messages } from './messages';
 import type { Mls } from './mls';
 import { RosterWatch } from './rosterwatch';
 import { isWeaker, pinOfPolicy } from './status';
-import type { Alarm, EncryptionUpdate, Pin } from './status';
+import type { Alarm, EncryptionUpdate, GroupMember, Pin } from './status';
 import { TextChannel } from './textchannel';
 import { Transitions } from './transitions';
 
@@ -52,6 +53,7 @@ const historyKey = (mls: Epoch['mls']) => mls.exportSecret('sotto chat history 1
 export class EncryptionSession {
   readonly frames: FrameCrypto;
   readonly text: TextChannel;
+  readonly consent: ConnectorConsent;
   private readonly store: Store<State, Action>;
   private readonly hooks: SessionHooks;
   private readonly membership: Membership;
@@ -71,17 +73,14 @@ export class EncryptionSession {
   constructor(capability: Capability, store: Store<State, Action>, { room, participant, roster }: JoinOK, hooks: SessionHooks) {
     this.store = store;
     this.hooks = hooks;
+    this.consent = new ConnectorConsent(participant);
     this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), failed: hooks.failed });
     this.transitions = new Transitions(this.frames, () => this.publish());
     this.identities = new Identities(hooks.identity, room, () => this.enqueue(async () => {})); // the queue publishes the status
     this.membership = new Membership(capability.mls, room, { participant, name: roster.find((p) => p.id === participant)?.name ?? '' }, {
       pin: () => this.pin,
       prove: (signatureKey) => hooks.identity.prove({ room, participant, signatureKey }).catch(() => null),
-      mayAdd: (member) => {
-        const known = this.rosterWatch.knows(member.participant, performance.now());
-        if (!known) this.alarm({ kind: 'hidden', name: member.name });
-        return known;
-      },
+      mayAdd: (member) => this.mayAdd(member),
       refusedImpostor: ({ name }) => this.alarm({ kind: 'impostor', name }),
     });
     const messages = new Messages(this.chatKeys, {
@@ -113,6 +112,7 @@ export class EncryptionSession {
   handle(e: ServerEvent): void {
     switch (e.type) {
       case 'left':
+        this.enqueue(async () => this.consent.noteLeft(e.participant)); // after the tasks before it
         if (e.reason !== 'moved') this.rosterWatch.noteDeparture(e.participant, performance.now());
         return this.noteRoster();
       case 'joined': case 'updated': case 'moved': case 'breakouts':
@@ -197,6 +197,17 @@ export class EncryptionSession {
     if (!isWeaker(this.pin, pin)) return;
     this.update({ set: { pin } });
     await this.transitions.endPlaintext();
+  }
+
+  private mayAdd(member: GroupMember): boolean {
+    const now = performance.now();
+    const listedAsConnector = this.store.get().people.some((p) => p.id === member.participant && p.connector);
+    let kind: Alarm['kind'] | null = null;
+    if (!this.rosterWatch.knows(member.participant, now)) kind = 'hidden';
+    else if (member.connector && this.pin === 'zero-trust') kind = 'downgrade';
+    else if ((member.connector || listedAsConnector) && !this.consent.admit(member, now)) kind = 'connector';
+    if (kind) this.alarm({ kind, name: member.name });
+    return !kind;
   }
 
   private async offerKeyPackage(): Promise<void> {

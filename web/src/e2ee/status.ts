@@ -42,6 +42,13 @@ export interface GroupMember {
   readonly name: string;
   /** Absent for a guest. */
   readonly identity?: MemberIdentity;
+  /** Present if the member is a service, such as the recorder. */
+  readonly connector?: {
+    /** The participant ID of the host whose client added it. */
+    readonly admittedBy: string;
+    /** Its public key, as `sotto kms services list` prints it. */
+    readonly key: string;
+  };
 }
 
 export interface MembershipChange {
@@ -52,6 +59,8 @@ export interface MembershipChange {
   readonly name: string;
   /** The member was added without being in the participant list, as one in a breakout room is. */
   readonly unlisted?: boolean;
+  /** The member is a connector. */
+  readonly connector?: boolean;
 }
 
 /** Evidence that the node or a member does not follow the protocol. */
@@ -63,6 +72,7 @@ export type AlarmKind =
   | 'message' // a chat message or caption is forged or altered
   | 'hidden' // the group has, or was to get, a member that is not in the participant list
   | 'impostor' // a known participant appears with another signature key
+  | 'connector' // a connector was to get, or got, the keys without its host's consent
   | 'rollback' // the node orders an earlier epoch
   | 'downgrade' // the node offers less protection than the meeting requires
   | 'handshake' // a commit or Welcome is invalid

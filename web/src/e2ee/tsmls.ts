@@ -32,15 +32,17 @@ class Epoch implements MlsEpoch {
   readonly groupId: Uint8Array;
   readonly epoch: number;
   readonly ownLeaf: number;
+  readonly committer: number | null;
   readonly leaves: readonly Leaf[];
   readonly authenticator: Uint8Array;
   private readonly state: ClientState;
   private readonly suite: CiphersuiteImpl;
 
-  constructor(state: ClientState, suite: CiphersuiteImpl) {
+  constructor(state: ClientState, suite: CiphersuiteImpl, committer: number | null = null) {
     // No application message uses MLS framing, so nothing of an earlier epoch is needed.
     this.state = { ...state, historicalReceiverData: new Map() };
     this.suite = suite;
+    this.committer = committer;
     this.groupId = state.groupContext.groupId;
     this.epoch = Number(state.groupContext.epoch);
     this.ownLeaf = state.privatePath.leafIndex;
@@ -79,8 +81,8 @@ class Epoch implements MlsEpoch {
     }
     const { newState } = await processPublicMessage(this.state, publicMessage, emptyPskIndex, this.suite);
     if (newState.groupActiveState.kind !== 'active') throw new Error('mls: the commit removes this member');
-    const next = new Epoch(newState, this.suite);
     const { leafIndex } = content.sender;
+    const next = new Epoch(newState, this.suite, leafIndex);
     const [before, after] = [this, next].map((epoch) => epoch.leaves.find((leaf) => leaf.index === leafIndex));
     if (!before || !after || !equal(before.credential, after.credential) || !equal(before.signatureKey, after.signatureKey)) {
       throw new Error('mls: the committer changes its identity');

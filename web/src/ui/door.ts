@@ -58,7 +58,7 @@ export function waitingList(app: App): View {
 
 /** What a host decides for everybody. */
 export function hostEntries(app: App, { door, people, me }: State): Entry[] {
-  const others = people.filter((p) => p.id !== me && !p.broadcast);
+  const others = people.filter((p) => p.id !== me && !p.broadcast && !p.connector);
   const entries: Entry[] = [
     { head: t('door.title') },
     { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },

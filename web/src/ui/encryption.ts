@@ -9,13 +9,15 @@ import { icon } from './icons';
 import type { Icon } from './icons';
 import type { View } from './view';
 
-type Protection = 'starting' | 'encrypted' | 'fallback' | 'alarm';
+type Protection = 'starting' | 'encrypted' | 'connector' | 'fallback' | 'alarm';
 
-const glyphs: Record<Protection, Icon> = { starting: 'clock', encrypted: 'lock', fallback: 'unlock', alarm: 'warning' };
+const glyphs: Record<Protection, Icon> = { starting: 'clock', encrypted: 'lock', connector: 'lockConnector', fallback: 'unlock', alarm: 'warning' };
 
 /** The state in one word, with its icon and its title. */
-export function summarize({ mode, alarms, paused }: EncryptionStatus): { protection: Protection; glyph: Icon; title: Text } {
-  const protection = alarms.length > 0 || paused ? 'alarm' : mode === 'unsupported' ? 'fallback' : mode;
+export function summarize({ mode, alarms, paused, members }: EncryptionStatus): { protection: Protection; glyph: Icon; title: Text } {
+  let protection: Protection = mode === 'unsupported' ? 'fallback' : mode;
+  if (mode === 'encrypted' && members.some((member) => member.connector)) protection = 'connector';
+  if (alarms.length > 0 || paused) protection = 'alarm';
   return { protection, glyph: glyphs[protection], title: t(`e2ee.state.${protection}`) };
 }
 

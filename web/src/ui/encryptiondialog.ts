@@ -18,7 +18,7 @@ import type { View } from './view';
 const choices = ['off', 'preferred', 'required', 'zero-trust'] as const;
 type Choice = (typeof choices)[number];
 
-const looks = { encrypted: '', starting: 'fair', fallback: 'fair', alarm: 'poor' } as const;
+const looks = { encrypted: '', connector: 'fair', starting: 'fair', fallback: 'fair', alarm: 'poor' } as const;
 
 export function encryptionDialog(app: App): View {
   const verdict = h('div', { role: 'status' });
@@ -46,11 +46,11 @@ export function encryptionDialog(app: App): View {
     setText(explanation, t(`e2ee.explain.${protection}`));
     group.hidden = encryption.mode !== 'encrypted' || encryption.code === '';
     code.replaceChildren(...encryption.code.split(' ').map((digits) => h('span', {}, raw(`${digits} `))));
-    members.replaceChildren(...encryption.members.map((member) => memberRow(s, member)));
+    members.replaceChildren(...encryption.members.map((member) => (member.connector ? connectorRow(s, member.participant, member.connector) : memberRow(s, member))));
     service.replaceChildren(...describeService(encryption).map((text) => h('span', {}, text)));
     service.hidden = service.childElementCount === 0;
-    log.replaceChildren(...[...encryption.log].reverse().map(({ at, kind, name }) =>
-      h('li', {}, h('time', {}, clock(new Date(at))), h('bdi', {}, t(`e2ee.log.${kind}`, { name })))));
+    log.replaceChildren(...[...encryption.log].reverse().map(({ at, kind, name, connector }) =>
+      h('li', {}, h('time', {}, clock(new Date(at))), h('bdi', {}, connector && kind !== 'restarted' ? t(`connector.log.${kind}`) : t(`e2ee.log.${kind}`, { name })))));
   };
 
   return {
@@ -84,6 +84,13 @@ function memberRow(s: State, member: GroupMember): HTMLElement {
     h('bdi', {}, raw(displayName(member, listed?.name ?? name))), badge.element, notes !== '' && h('bdi', { class: 'help' }, raw(notes)));
 }
 
+function connectorRow({ encryption }: State, participant: string, { admittedBy, key }: NonNullable<GroupMember['connector']>): HTMLElement {
+  const host = encryption.members.find((member) => member.participant === admittedBy);
+  const by = host ? t('connector.admittedBy', { name: displayName(host, host.name) }) : t('connector.admittedByAbsent');
+  return h('li', { class: 'connector', data: { participant } },
+    h('span', {}, t('connector.recorder')), h('bdi', { class: 'help' }, by), h('span', { class: 'help connector-key' }, t('connector.key', { key })));
+}
+
 function policyForm(app: App): View {
   const options = choices.map((value) => h('option', { value }, t(`e2ee.policy.${value}`)));
   const select = h('select', { class: 'input', id: 'encryption-policy', on: { change: () => view.update(app.state) } }, ...options);
@@ -100,11 +107,12 @@ function policyForm(app: App): View {
   let current = '';
   const view: View = {
     element,
-    update({ role, encryption: { policy, pin, mode, causes } }) {
+    update({ role, encryption: { policy, pin, mode, causes, members } }) {
       element.hidden = role !== 'host';
       if (current !== (pin || policy)) select.value = current = pin || policy;
       const blocked = mode === 'unsupported' || causes.some((cause) => cause.kind !== 'policy');
-      for (const option of options) option.disabled = isWeaker(pinOf(option.value), pin) || (blocked && pinOf(option.value) !== '');
+      const excluded = members.some((member) => member.connector) ? ['off', 'zero-trust'] : [];
+      for (const option of options) option.disabled = isWeaker(pinOf(option.value), pin) || (blocked && pinOf(option.value) !== '') || excluded.includes(option.value);
       apply.disabled = select.value === current;
       setText(help, t(`e2ee.policy.${select.value as Choice}.help`));
     },

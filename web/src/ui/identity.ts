@@ -25,7 +25,7 @@ export interface IdentityLabel {
 /** Null if there is nothing to show: no encryption, no leaf yet, or a check in progress. */
 export function identityOf({ encryption, people }: State, participant: string): IdentityLabel | null {
   const member = memberOf(encryption, participant);
-  return member ? describeIdentity(member, people.find((p) => p.id === participant)?.name ?? member.name) : null;
+  return member && !member.connector ? describeIdentity(member, people.find((p) => p.id === participant)?.name ?? member.name) : null;
 }
 
 function describeIdentity({ identity }: GroupMember, listedName: string): IdentityLabel | null {

@@ -45,7 +45,7 @@ export function peopleView(app: App): View {
     searching.hidden = s.people.length < searchFrom && !search.value;
     const wanted = search.value.trim().toLowerCase();
     // Raised hands in the order of speaking, oneself, the others as they came.
-    const rank = (p: Participant) => (p.hand ? -1 : p.id === s.me ? 0 : p.broadcast ? 2 : 1);
+    const rank = (p: Participant) => (p.hand ? -1 : p.id === s.me ? 0 : p.broadcast || p.connector ? 2 : 1);
     const order = (a: Participant, b: Participant) => rank(a) - rank(b) || (a.hand ?? 0) - (b.hand ?? 0);
     const named = s.people.map((p) => ({ ...p, name: displayName(memberOf(s.encryption, p.id), p.name) }));
     const found = named.filter((p) => p.name.toLowerCase().includes(wanted)).sort(order);
@@ -54,7 +54,7 @@ export function peopleView(app: App): View {
     for (const id of rows.keys()) if (!ids.has(id)) rows.delete(id);
     setChildren(list, found.map((p) => {
       const known = rows.get(p.id);
-      const row = known?.name === p.name ? known : p.broadcast ? viewers(app, p) : person(app, p);
+      const row = known?.name === p.name ? known : p.broadcast ? viewers(app, p) : p.connector ? connector(app, p) : person(app, p);
       rows.set(p.id, row);
       row.update(s, p);
       return row.element;
@@ -130,6 +130,19 @@ function person(app: App, { id, name }: Participant): Row {
       }
       ask.update(s);
     },
+  };
+}
+
+function connector(app: App, { id, name }: Participant): Row {
+  const mark = h('span', { class: 'avatar broadcast' }, icon('record'));
+  mark.setAttribute('aria-hidden', 'true');
+  const title = t('connector.recorder');
+  const more = h('button', { class: 'plain', type: 'button', label: t('person.more', { name: title }), data: { action: 'person' } }, icon('more'));
+  const words = h('div', { class: 'person-words' }, h('span', { class: 'person-name' }, title), h('span', { class: 'person-notes' }, t('connector.note')));
+  return {
+    name,
+    element: h('li', { data: { participant: id } }, h('div', { class: 'person' }, mark, words, more, menuFor(more, title, () => personEntries(app, id)))),
+    update() {},
   };
 }
 

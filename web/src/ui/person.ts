@@ -15,6 +15,7 @@ export function personEntries(app: App, participant: string, kind: 'person' | 's
   const p = s.people.find((one) => one.id === participant);
   if (!p) return [];
   if (p.id === s.me) return selfEntries(app, s);
+  if (p.connector) return connectorEntries(app, s);
   const key = kind === 'screen' ? `${p.id}/screen` : p.id;
   const pinned = s.pinned === key;
   const entries: Entry[] = [{ action: 'pin', glyph: 'pin', label: t(pinned ? 'person.unpin' : 'person.pin'), run: () => app.pin(key) }];
@@ -32,6 +33,12 @@ export function personEntries(app: App, participant: string, kind: 'person' | 's
   entries.push(p.quiet ? host('unquiet', 'chat', 'person.unquiet') : host('quiet', 'chat', 'person.quiet'));
   entries.push(p.role === 'host' ? host('make-participant', 'crown', 'person.noHost') : host('make-host', 'crown', 'person.host'));
   entries.push(null, { action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.askToRemove(p.id) });
+  return entries;
+}
+
+function connectorEntries(app: App, { role }: State): Entry[] {
+  const entries: Entry[] = [{ action: 'connector-details', glyph: 'lockConnector', label: t('e2ee.details'), run: () => app.dialog('encryption') }];
+  if (role === 'host') entries.push({ action: 'stop-recording', glyph: 'record', label: t('control.record.stop'), run: () => void app.record(false) });
   return entries;
 }
 

@@ -70,7 +70,7 @@ export class TileView {
     setText(this.name, title);
     setAttribute(this.name, 'title', title);
     setAttribute(element, 'aria-label', title);
-    this.muted.hidden = !tile.muted || tile.kind === 'screen';
+    this.muted.hidden = !tile.muted || tile.kind === 'screen' || !!tile.connector;
     this.showQuality(tile.quality, why);
     element.classList.toggle('speaking', tile.speaking);
     this.hand.hidden = !tile.hand || tile.kind === 'screen';
@@ -84,7 +84,7 @@ export class TileView {
     this.away.hidden = tile.connected;
     if (this.faceOf !== tile.name) {
       this.faceOf = tile.name;
-      this.face.replaceChildren(tile.kind === 'screen' ? icon('screen') : avatar(tile.name));
+      this.face.replaceChildren(tile.kind === 'screen' ? icon('screen') : tile.connector ? icon('record') : avatar(tile.name));
     }
     this.picture.show(tile.video, track);
   }
@@ -110,5 +110,6 @@ export class TileView {
 
 export function titleOf(tile: Tile): Text {
   if (tile.kind === 'screen') return t('meeting.screenOf', { name: tile.name });
+  if (tile.connector) return t('connector.recorder');
   return tile.self ? t('meeting.you', { name: tile.name }) : raw(tile.name);
 }

@@ -21,6 +21,8 @@ type codec interface {
 	starts(payload []byte) bool
 	// add takes the next packet; false if it does not fit.
 	add(payload []byte) bool
+	// decrypt replaces what was added by its plaintext; false if that fails.
+	decrypt(DecryptFunc) bool
 	// picture puts together what was added; false if something is missing.
 	picture() (Picture, bool)
 }
@@ -30,6 +32,9 @@ type codec interface {
 type Depacketizer struct {
 	codec codec
 	emit  func(*Picture)
+
+	// Decrypt, if not nil, is applied to every frame. A frame that fails is dropped like a lost one.
+	Decrypt DecryptFunc
 
 	started bool
 	next    int64 // sequence number expected
@@ -108,7 +113,7 @@ func (d *Depacketizer) Push(seq int64, ts uint32, marker bool, payload []byte) {
 // finish hands the picture at hand over, if it is whole and of use.
 func (d *Depacketizer) finish() {
 	d.open = false
-	if d.broken {
+	if d.broken || d.Decrypt != nil && !d.codec.decrypt(d.Decrypt) {
 		d.drop()
 		return
 	}

@@ -1,12 +1,15 @@
 package container
 
 import (
+	"bufio"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 )
 
 const (
+	dumpMagic     = "#!rtpplay1.0 0.0.0.0/0\n"
 	dumpBuffer    = 64 << 10 // bytes held back at most
 	dumpIndexStep = 1000     // ms between entries of the index
 )
@@ -26,7 +29,7 @@ type Dump struct {
 // NewDump writes the head of a file that begins at the given wall-clock time in nanoseconds since 1970.
 func NewDump(w, index io.WriterAt, start int64) (*Dump, error) {
 	d := &Dump{out: sink{w: w}, index: sink{w: index}}
-	b := []byte("#!rtpplay1.0 0.0.0.0/0\n")
+	b := []byte(dumpMagic)
 	b = binary.BigEndian.AppendUint32(b, uint32(start/1e9))
 	b = binary.BigEndian.AppendUint32(b, uint32(start%1e9/1e3))
 	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // source address, port, padding
@@ -81,4 +84,34 @@ func (d *Dump) Close() error {
 	defer d.out.cut()
 	defer d.index.cut()
 	return d.Flush()
+}
+
+// ReadDump calls visit with each packet of a file that a Dump wrote, and its time in nanoseconds
+// since the file's start. The packet is valid during the call. A last packet that is cut off, as by
+// a crash, is no error.
+func ReadDump(file io.Reader, visit func(at int64, packet []byte) error) error {
+	r := bufio.NewReader(file)
+	buf := make([]byte, 1<<16)
+	if _, err := io.ReadFull(r, buf[:len(dumpMagic)+16]); err != nil || string(buf[:len(dumpMagic)]) != dumpMagic {
+		return errors.New("not an rtpdump file of a recording")
+	}
+	for {
+		_, err := io.ReadFull(r, buf[:8])
+		total, n, ms := binary.BigEndian.Uint16(buf), binary.BigEndian.Uint16(buf[2:]), binary.BigEndian.Uint32(buf[4:])
+		if err == nil && int(total) != int(n)+8 {
+			return errors.New("malformed rtpdump record")
+		}
+		if err == nil {
+			_, err = io.ReadFull(r, buf[:n])
+		}
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil
+		}
+		if err == nil {
+			err = visit(int64(ms)*1e6, buf[:n])
+		}
+		if err != nil {
+			return err
+		}
+	}
 }

@@ -1,0 +1,88 @@
+package e2ee
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/perc/mls"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// consentLifetime is how long after a request to record the node may name the connector.
+const consentLifetime = 30 * time.Second
+
+// connectorConsent is the application's consent to one connector.
+type connectorConsent struct {
+	until    time.Time // of a request that no connector has claimed
+	admitted member
+}
+
+// admit reports whether a connector may be added. The same one may be added again after a restart.
+func (c *connectorConsent) admit(applicant member, self string, now time.Time) bool {
+	switch {
+	case applicant.Connector == "" || applicant.AdmittedBy != self:
+		return false
+	case applicant.Participant == c.admitted.Participant:
+		return sameIdentity(applicant.leaf, c.admitted.leaf)
+	case !now.Before(c.until):
+		return false
+	}
+	c.until, c.admitted = time.Time{}, applicant
+	return true
+}
+
+// noteEvent ends the consent to a connector that has left.
+func (c *connectorConsent) noteEvent(event wire.Event) {
+	if left, ok := event.(*wire.Left); ok && left.Participant == c.admitted.Participant {
+		c.admitted = member{}
+	}
+}
+
+// AllowConnector lets the node name one connector for this client to add, or withdraws that offer.
+func (s *Session) AllowConnector(allow bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.consent.until = time.Time{}
+	if allow {
+		s.consent.until = time.Now().Add(consentLifetime)
+	}
+}
+
+// checkApplicant reports whether the author of a KeyPackage may be given the keys.
+func (s *Session) checkApplicant(applicant member) bool {
+	participants, _ := s.owner.Roster()
+	listed := slices.ContainsFunc(participants, func(p wire.Participant) bool { return p.ID == applicant.Participant && p.Connector != "" })
+	switch {
+	case !s.checkInRoster(applicant.Credential):
+	case applicant.Connector == "" && !listed:
+		return true
+	case s.membership.pin == e2eeformat.PinZeroTrust:
+		s.raiseAlarm(&Alarm{AlarmDowngrade, applicant.Participant, "a connector applies to a Zero-Trust group"})
+	case s.consent.admit(applicant, s.membership.self.Participant, time.Now()):
+		return true
+	default:
+		s.raiseAlarm(&Alarm{AlarmConnector, applicant.Participant, "a connector applies that this client did not ask for"})
+	}
+	return false
+}
+
+// checkConnectors checks the connectors of a new epoch. commit is nil if its author is this client
+// or, as with a Welcome, unknown.
+func checkConnectors(pin e2eeformat.Pin, before, after []member, commit *mls.CommitInfo) error {
+	for _, c := range after {
+		if c.Connector == "" {
+			continue
+		}
+		if pin == e2eeformat.PinZeroTrust {
+			return &Alarm{AlarmDowngrade, c.Participant, "a Zero-Trust group has a connector"}
+		}
+		known := slices.ContainsFunc(before, func(m member) bool { return sameIdentity(m.leaf, c.leaf) })
+		if commit != nil && !slices.ContainsFunc(after, func(m member) bool {
+			return m.leaf.Leaf == commit.Committer && m.Connector == "" && (known || m.Participant == c.AdmittedBy)
+		}) {
+			return &Alarm{AlarmConnector, c.Participant, "a connector commits, or was added by another member than its host"}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+package e2ee
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
+	"github.com/sotto-edge/sotto/perc/mls"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+func leafOf(index uint32, participant, admittedBy string) member {
+	m := member{e2eeformat.Credential{Participant: participant, AdmittedBy: admittedBy}, mls.Member{Leaf: index, Credential: []byte(participant)}}
+	if admittedBy != "" {
+		m.Connector = "recorder"
+	}
+	return m
+}
+
+func TestConsentAdmitsOneConnector(t *testing.T) {
+	now, recorder := time.Now(), leafOf(0, "r1", "ann")
+	otherKey := recorder
+	otherKey.leaf.SignatureKey = []byte{1}
+	var c connectorConsent
+	want := func(admitted bool, applicant member) {
+		t.Helper()
+		if c.admit(applicant, "ann", now) != admitted {
+			t.Errorf("%+v: want admitted = %t", applicant, admitted)
+		}
+	}
+	want(false, recorder)
+	c.until = now.Add(time.Second)
+	want(false, leafOf(0, "r1", "ben"))
+	want(false, leafOf(0, "r1", ""))
+	want(true, recorder)
+	want(false, leafOf(0, "r2", "ann"))
+	want(false, otherKey)
+	want(true, recorder)
+	c.noteEvent(&wire.Left{Participant: "r1"})
+	want(false, recorder)
+}
+
+func TestCheckConnectors(t *testing.T) {
+	people := []member{leafOf(0, "ann", ""), leafOf(1, "ben", "")}
+	all := append(people[:2:2], leafOf(2, "r", "ann"))
+	for name, c := range map[string]struct {
+		pin    e2eeformat.Pin
+		before []member
+		commit *mls.CommitInfo
+		want   AlarmKind
+	}{
+		"added by its host":       {before: people, commit: &mls.CommitInfo{Committer: 0}},
+		"added by another member": {before: people, commit: &mls.CommitInfo{Committer: 1}, want: AlarmConnector},
+		"kept by another member":  {before: all, commit: &mls.CommitInfo{Committer: 1}},
+		"commits":                 {before: all, commit: &mls.CommitInfo{Committer: 2}, want: AlarmConnector},
+		"in a Welcome":            {pin: e2eeformat.PinRequired},
+		"in a Zero-Trust Welcome": {pin: e2eeformat.PinZeroTrust, want: AlarmDowngrade},
+	} {
+		var got AlarmKind
+		if err := checkConnectors(c.pin, c.before, all, c.commit); err != nil {
+			got = alarmOf(err).Kind
+		}
+		if got != c.want {
+			t.Errorf("%s: alarm %q, want %q", name, got, c.want)
+		}
+	}
+}

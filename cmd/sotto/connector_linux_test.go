@@ -1,0 +1,112 @@
+package main_test
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	meeting "github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/mediatest"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/sfu/record"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// TestStandaloneConnector records a Go client through a connector that is run separately, restarts
+// the group, kills the connector, and exports what was recorded.
+func TestStandaloneConnector(t *testing.T) {
+	sotto, dir, connectorDir := newBinary(t), tempDir(t), tempDir(t)
+	s := sotto.serve(t, dir, baseConfig+"[recording]\nenabled = true\nconnector = true\nconnector_socket = \""+datadir.RecorderSocket(connectorDir)+"\"\n")
+	connector := startProcess(t, exec.Command(string(sotto), "recording", "serve", "-data", connectorDir, "-kms-roots", datadir.KMSCertificate(dir)), nil)
+	waitFor(t, "the connector to start", func() bool { return strings.Contains(connector.output(), "connector started") })
+	s.awaitServices(t)
+
+	kms := func(args ...string) string {
+		out, err := sotto.run(slices.Concat([]string{"kms"}, args, []string{"-data", dir})...)
+		if err != nil {
+			t.Fatalf("kms %v: %v\n%s", args, err, out)
+		}
+		return out
+	}
+	var officers []string
+	for _, name := range []string{"olga", "otto"} {
+		officers = append(officers, "--officer-file="+writeFile(t, filepath.Join(connectorDir, name), kms("officers", "add", name)))
+	}
+	exportKey := filepath.Join(t.TempDir(), "key")
+	for kind, keyFile := range map[string]string{"recorder": datadir.RecorderKey(connectorDir), "ediscovery": exportKey} {
+		key := regexp.MustCompile(`agree \S+ (\S+)`).FindStringSubmatch(kms("services", "add", kind, "-type", kind, "-key-file", keyFile, officers[0]))[1]
+		kms("services", "agree", kind, key, officers[1])
+		kms("consent", kind, "on", officers[0])
+		kms("consent", kind, "on", officers[1])
+	}
+
+	room := must(meeting.OpenMeeting(t.Context(), s.URL, insecureTLS(), ""))(t)
+	host := must(meeting.Join(t.Context(), meeting.Config{
+		URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: insecureTLS(),
+		E2EE: meeting.E2EEPreferred, Publish: []meeting.Publication{{Source: wire.Microphone}},
+	}))(t)
+	defer host.Close()
+	encryption := meeting.EncryptionOf(host)
+	hasRecorder := func() bool {
+		return slices.ContainsFunc(encryption.Status().Members, func(m meeting.GroupMember) bool { return m.Connector == "recorder" })
+	}
+	speak := func() { // for a second
+		tick := time.Tick(20 * time.Millisecond)
+		for range 50 {
+			<-tick
+			if err := host.Local(wire.Microphone).WriteFrame([]byte{0xf8, 0xff, 0xfe}, 20*time.Millisecond); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for _, err := range []error{host.Connected(t.Context()), encryption.Wait(t.Context()), host.StartRecording(t.Context())} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	waitFor(t, "the recording to start", func() bool { return host.Recording().Active && hasRecorder() })
+	speak()
+	if out, err := sotto.run("ctl", "-data", dir, "encryption", "set", room.Room, "required"); err != nil {
+		t.Fatal(out)
+	}
+	waitFor(t, "the recorder to return", func() bool { return encryption.Status().Restarts == 1 && hasRecorder() })
+	speak()
+	if err := connector.cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the recording to fail", func() bool { return host.Recording().Ended == wire.RecordingFailed && !hasRecorder() })
+	if out, _ := sotto.run("ctl", "-data", dir, "conferences", "list"); !strings.Contains(out, "end-to-end (required)") {
+		t.Error(out)
+	}
+
+	recording, exported := must(filepath.Glob(filepath.Join(dir, "recordings", "*")))(t)[0], filepath.Join(t.TempDir(), "exported")
+	if out, err := sotto.run("recording", "export", recording, exported, "-data", dir, "-service", "ediscovery", "-key-file", exportKey); err != nil {
+		t.Fatal(out)
+	}
+	track := must(record.ReadManifest(exported))(t).Tracks[0]
+	if p := mediatest.NewProbe(t, filepath.Join(exported, track.Files[0].Name)); p.Codec != "opus" || track.Packets <= 50 || track.Undecrypted > 0 {
+		t.Errorf("%+v, %+v", p, track)
+	}
+
+	s.stop()
+	db := must(store.Open(t.Context(), datadir.KMSStore(datadir.KMS(dir), "")))(t)
+	defer db.Close()
+	var events []string
+	if err := db.View(t.Context(), func(tx *store.Tx) error {
+		rows, err := audit.Rows(tx, "localhost", 0, 1000)
+		for _, row := range rows {
+			if strings.Contains(row.Object, "/keys/") && row.Outcome == audit.Done {
+				events = append(events, row.Event+" by "+row.Service)
+			}
+		}
+		return err
+	}); err != nil || !slices.Equal(events, []string{"escrow.create by recorder", "key.release by ediscovery"}) {
+		t.Errorf("audit log: %q, %v", events, err)
+	}
+}

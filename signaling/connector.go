@@ -1,0 +1,296 @@
+package signaling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Connector reaches the recording connector: a member of a meeting's MLS group, in a process of
+// its own, that escrows the media keys (docs/reference/e2ee-protocol.md#connectors).
+type Connector interface {
+	// Open starts a session for one recording. An error means that the connector is unavailable.
+	Open(ctx context.Context, a ConnectorAssignment) (ConnectorSession, error)
+}
+
+// ConnectorAssignment identifies a connector in one meeting.
+type ConnectorAssignment struct {
+	Room        string
+	Participant string // the connector's participant ID
+	Sponsor     string // the participant ID of the host that admits it
+}
+
+// ConnectorSession is a connector's part in one recording. One goroutine uses it. MLS messages are
+// in base64url.
+type ConnectorSession interface {
+	// KeyPackage makes the connector leave its group, if it has one, and returns a new KeyPackage.
+	KeyPackage(ctx context.Context) (string, error)
+	// EnterEpoch passes on a Welcome after KeyPackage, and a commit otherwise. It returns when the
+	// epoch's keys are escrowed.
+	EnterEpoch(ctx context.Context, epoch int64, message string) error
+	// StartRecording starts to record the meeting's ciphertext. Recorder.StopRecording ends that.
+	StartRecording(ctx context.Context) error
+	// Done is closed when the connection to the connector is lost.
+	Done() <-chan struct{}
+	Close() error
+}
+
+const (
+	connectorOpenTimeout = 5 * time.Second
+	// connectorJoinTimeout bounds the wait for the sponsor's commit.
+	connectorJoinTimeout = 15 * time.Second
+	connectorQueue       = 256 // events
+)
+
+// roomConnector runs one recording through the connector. It is in the roster and in the group,
+// but has neither a Session nor media, so it does not keep a meeting alive.
+type roomConnector struct {
+	ConnectorAssignment
+	room      *room
+	session   ConnectorSession
+	events    chan wire.Event
+	dismissed chan struct{}
+	dismiss   func() // closes dismissed; may be called more than once
+
+	// Guarded by the room's lock.
+	recording bool // the SFU has been asked to record
+	failed    bool
+}
+
+// recordWithConnector admits the connector for a host. It reports false if the recording is to be
+// made without one. The recording starts later, because the host's session must first be free to
+// send the commit. It takes the room's lock.
+func (e *roomEncryption) recordWithConnector(ctx context.Context, host string) (handled bool, _ error) {
+	r, s := e.room, e.room.svc
+	r.mu.Lock()
+	refusal := e.group.CheckConnector(host)
+	final := refusal != nil && (e.connector != nil || refusal.Code == wire.Forbidden)
+	active := r.recording.Active
+	r.mu.Unlock()
+	switch {
+	case final:
+		return true, refusal
+	case refusal != nil || active || s.cfg.Connector == nil:
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectorOpenTimeout)
+	defer cancel()
+	c := &roomConnector{
+		ConnectorAssignment: ConnectorAssignment{Room: r.id, Participant: id.New("p_"), Sponsor: host},
+		room:                r, events: make(chan wire.Event, connectorQueue), dismissed: make(chan struct{}),
+	}
+	c.dismiss = sync.OnceFunc(func() { close(c.dismissed) })
+	var err error
+	if c.session, err = s.cfg.Connector.Open(ctx, c.ConnectorAssignment); err != nil {
+		s.log.Warn("signaling: recording connector unavailable", slog.String("room", r.id), slog.Any("error", err))
+		return false, nil
+	}
+	if refusal := c.join(); refusal != nil {
+		return true, errors.Join(refusal, c.session.Close())
+	}
+	return true, nil
+}
+
+// dismissJoiningConnector withdraws a recording that has not started yet, and reports whether
+// there was one. It takes the room's lock.
+func (e *roomEncryption) dismissJoiningConnector() bool {
+	e.room.mu.Lock()
+	defer e.room.mu.Unlock()
+	joining := e.connector != nil && !e.connector.recording
+	if joining {
+		e.connector.dismiss()
+	}
+	return joining
+}
+
+// connectorFailed takes the room's lock.
+func (e *roomEncryption) connectorFailed() bool {
+	e.room.mu.Lock()
+	defer e.room.mu.Unlock()
+	return e.connector != nil && e.connector.failed
+}
+
+func (c *roomConnector) describe() wire.Participant {
+	return wire.Participant{
+		ID: c.Participant, Name: "Recorder", Role: wire.RoleParticipant, Connected: true, Connector: "recorder", Tracks: []wire.Track{},
+	}
+}
+
+// enqueueEvent queues an event of the group. The room's lock is held.
+func (c *roomConnector) enqueueEvent(event wire.Event) {
+	if _, ignored := event.(*wire.EncryptionChanged); ignored {
+		return
+	}
+	select {
+	case c.events <- event:
+	default: // the connector refuses the next commit, which ends the recording
+	}
+}
+
+// join lists the connector and starts its goroutine.
+func (c *roomConnector) join() *wire.Error {
+	r, s := c.room, c.room.svc
+	if _, refusal := s.enter(r.id); refusal != nil {
+		return refusal
+	}
+	r.mu.Lock()
+	refusal := r.encryption.group.JoinConnector(c.Participant, c.Sponsor)
+	if refusal == nil {
+		r.encryption.connector = c
+		r.sendToAll(everywhere, &wire.Joined{Participant: c.describe()})
+		s.work.Go(func() {
+			defer s.exit(r)
+			c.leave(c.followGroup())
+		})
+	}
+	r.mu.Unlock()
+	if refusal != nil {
+		s.exit(r)
+	}
+	return refusal
+}
+
+// followGroup relays the group's messages until the connector is dismissed or fails.
+func (c *roomConnector) followGroup() error {
+	joinTimer := time.NewTimer(connectorJoinTimeout)
+	defer joinTimer.Stop()
+	var firstEpoch int64
+	for err := c.call(c.offerKeyPackage); ; {
+		var changed <-chan struct{}
+		if err == nil {
+			changed, err = c.startWhenDecryptable(firstEpoch)
+		}
+		if err != nil {
+			return err
+		}
+		dismissed := c.dismissed
+		if len(c.events) > 0 { // the last frames may be of a queued epoch
+			dismissed = nil
+		}
+		select {
+		case <-changed:
+		case <-dismissed:
+			return nil
+		case <-c.session.Done():
+			return errors.New("the connection to the connector was lost")
+		case <-joinTimer.C:
+			return errors.New("the host did not add the connector")
+		case event := <-c.events:
+			switch e := event.(type) {
+			case *wire.E2EEWelcome:
+				joinTimer.Stop()
+				firstEpoch = e.Epoch
+				err = c.call(func(ctx context.Context) error { return c.session.EnterEpoch(ctx, e.Epoch, e.Welcome) })
+			case *wire.E2EECommitted:
+				err = c.call(func(ctx context.Context) error { return c.session.EnterEpoch(ctx, e.Epoch, e.Commit) })
+			case *wire.E2EEExcluded:
+				if e.Reason == wire.ResetRefused {
+					return errors.New("the host's client refused the connector")
+				}
+				joinTimer.Reset(connectorJoinTimeout)
+				firstEpoch = 0
+				err = c.call(c.offerKeyPackage)
+			}
+		}
+	}
+}
+
+func (c *roomConnector) call(f func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	return f(ctx)
+}
+
+func (c *roomConnector) offerKeyPackage(ctx context.Context) error {
+	keyPackage, err := c.session.KeyPackage(ctx)
+	if err != nil {
+		return err
+	}
+	r := c.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.encryption.capable) == 0 { // the meeting is ending, and its recording with it
+		return nil
+	}
+	if r.encryption.capable[c.Sponsor] == nil {
+		return errors.New("the group was restarted after the host that admitted the connector had left")
+	}
+	defer r.encryption.schedule()
+	if refusal := r.encryption.group.OfferKeyPackage(c.Participant, keyPackage, time.Now()); refusal != nil {
+		return refusal
+	}
+	return nil
+}
+
+// startWhenDecryptable starts the recording once the senders use an epoch that the connector has,
+// so that its first key frames can be decrypted. Until then it returns a channel that is closed
+// when it is worth calling again.
+func (c *roomConnector) startWhenDecryptable(firstEpoch int64) (<-chan struct{}, error) {
+	r, e := c.room, &c.room.encryption
+	r.mu.Lock()
+	select {
+	case <-c.dismissed:
+		firstEpoch = 0
+	default:
+	}
+	if c.recording || firstEpoch == 0 {
+		r.mu.Unlock()
+		return nil, nil
+	}
+	if !e.group.SendersReached(firstEpoch) {
+		defer r.mu.Unlock()
+		return e.nextChange(), nil
+	}
+	c.recording = true
+	r.mu.Unlock()
+	if err := c.call(c.session.StartRecording); err != nil {
+		return nil, fmt.Errorf("start the recording: %w", err)
+	}
+	r.log.Info("signaling: recording started", slog.String("room", r.id), slog.String("by", c.Sponsor), slog.String("connector", c.Participant))
+	return nil, nil
+}
+
+// stopRecording returns when the SFU's event about the end has been handled.
+func (c *roomConnector) stopRecording(ctx context.Context) error {
+	if err := c.room.svc.cfg.Recorder.StopRecording(ctx, c.Room); err != nil {
+		return err
+	}
+	select {
+	case <-c.dismissed:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// leave ends the recording if the connector has failed, and takes the connector out of the roster
+// and the group, which starts a new epoch.
+func (c *roomConnector) leave(failure error) {
+	r := c.room
+	reason, ended := wire.LeftLeave, wire.RecordingStopped
+	r.mu.Lock()
+	c.failed = failure != nil
+	r.mu.Unlock()
+	announced := c.recording // by the SFU's event; only this goroutine writes the field
+	if failure != nil {
+		reason, ended = wire.LeftError, wire.RecordingFailed
+		r.log.Warn("signaling: recording connector failed", slog.String("room", r.id), slog.Any("error", failure))
+		announced = announced && c.call(c.stopRecording) == nil
+	}
+	_ = c.session.Close() // all that it has escrowed is on disk
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !announced {
+		r.sendToAll(everywhere, &wire.Recording{Recording: wire.RecordingState{By: c.Sponsor, Ended: ended}})
+	}
+	r.sendToAll(everywhere, &wire.Left{Participant: c.Participant, Reason: reason})
+	r.encryption.group.Leave(c.Participant, time.Now())
+	r.encryption.connector = nil
+	r.encryption.schedule()
+}

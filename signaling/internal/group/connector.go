@@ -1,0 +1,64 @@
+package group
+
+import (
+	"slices"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// A connector is a member that only follows the group. It counts as never connected, so it is not
+// named as a committer and no step waits for it.
+
+func (m *member) isConnector() bool { return m.sponsor != "" }
+
+// CheckConnector returns the error that JoinConnector would return.
+func (g *Group) CheckConnector(sponsor string) *wire.Error {
+	switch {
+	case g.policy.ZeroTrust || g.reserved.ZeroTrust:
+		return &wire.Error{Code: wire.Forbidden, Message: "a Zero-Trust meeting admits no connector, so it cannot be recorded"}
+	case g.hasConnector():
+		return &wire.Error{Code: wire.Conflict, Message: "the meeting is already being recorded"}
+	case len(g.listCauses()) > 0 || g.reserved.Level == wire.EncryptionOff || g.find(sponsor) == nil:
+		return &wire.Error{Code: wire.Conflict, Message: "the meeting is not end-to-end encrypted"}
+	}
+	return nil
+}
+
+// JoinConnector adds a connector at the request of a member, its sponsor. Only the sponsor is asked
+// to add its leaf. Until it leaves, the meeting cannot fall back to plaintext.
+func (g *Group) JoinConnector(id, sponsor string) *wire.Error {
+	if err := g.CheckConnector(sponsor); err != nil {
+		return err
+	}
+	g.members = append(g.members, &member{id: id, sponsor: sponsor})
+	return nil
+}
+
+// SendersReached reports whether the senders have switched to that epoch or a later one.
+func (g *Group) SendersReached(epoch int64) bool {
+	t := &g.transition
+	return t.settled && len(t.fallback) == 0 && t.epoch >= epoch
+}
+
+func (r *roster) hasConnector() bool { return slices.ContainsFunc(r.members, (*member).isConnector) }
+
+// findSponsor returns the sponsor of a connector if it can commit, now or once it is added.
+func (r *roster) findSponsor(connector *member) *member {
+	if !connector.isConnector() {
+		return nil
+	}
+	if m := r.find(connector.sponsor); m != nil && m.responsive() && (m.hasLeaf || m.keyPackage != "") {
+		return m
+	}
+	return nil
+}
+
+// excludeConnectors takes the leaves of the connectors, after all other members have lost theirs.
+func (g *Group) excludeConnectors() {
+	for _, m := range g.members {
+		if m.isConnector() && m.hasLeaf {
+			m.hasLeaf = false
+			g.out.Send(&wire.E2EEExcluded{Reason: wire.ResetRestart}, m.id)
+		}
+	}
+}

@@ -1,0 +1,42 @@
+// The user's consent to a connector (docs/reference/e2ee-protocol.md#connectors). The node can ask
+// this client to add any leaf; a connector's is added only if the user asked for a recording.
+
+import type { GroupMember } from './status';
+
+/** How long after the user's request the node may name the connector. */
+const requestLifetimeMs = 30_000;
+
+export class ConnectorConsent {
+  private readonly self: string;
+  private requestedUntil = -Infinity;
+  private admitted: GroupMember | null = null;
+
+  constructor(self: string) {
+    this.self = self;
+  }
+
+  /** The user asks for a recording, which admits one connector. */
+  grant(now: number): void {
+    this.requestedUntil = now + requestLifetimeMs;
+  }
+
+  /** The request has failed. */
+  cancel(): void {
+    this.requestedUntil = -Infinity;
+  }
+
+  /** The consent to a connector ends when it leaves. */
+  noteLeft(participant: string): void {
+    if (this.admitted?.participant === participant) this.admitted = null;
+  }
+
+  /** Reports whether a connector may be added. The same one may be added again after a restart. */
+  admit(member: GroupMember, now: number): boolean {
+    if (member.connector?.admittedBy !== this.self) return false;
+    if (this.admitted?.participant === member.participant) return this.admitted.connector?.key === member.connector.key;
+    if (now > this.requestedUntil) return false;
+    this.cancel();
+    this.admitted = member;
+    return true;
+  }
+}
