@@ -1,9 +1,11 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -77,6 +79,37 @@ func TestPERCRetransmission(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "key frame", s.Packets(), isKey)
+}
+
+func TestPERCWholeFrames(t *testing.T) {
+	t.Parallel()
+	m := newMeeting(t)
+	var largest atomic.Int64
+	measure := func(b []byte) bool {
+		if header(b) != nil {
+			largest.Store(max(largest.Load(), int64(len(b))))
+		}
+		return false
+	}
+	ann := m.join("Ann", with(m.host, withFixedKey, publish(camera)))
+	bob := m.join("Bob", with(withFixedKey, auto, socket(t, measure, nil)))
+	s := bob.stream(wire.Camera)
+	keyFrame := append([]byte{0x10, 0, 0, 0x9d, 0x01, 0x2a}, bytes.Repeat([]byte("video"), 1000)...)
+	eventually(t, "a frame", func() bool {
+		if err := ann.Local(wire.Camera).WriteFrame(keyFrame, frameEvery); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*frameEvery)
+		defer cancel()
+		f, err := s.ReadFrame(ctx)
+		if err == nil && !bytes.Equal(f.Data, keyFrame) {
+			t.Fatalf("received a frame of %d bytes, sent %d", len(f.Data), len(keyFrame))
+		}
+		return err == nil
+	})
+	if largest.Load() > 1200 {
+		t.Errorf("a datagram of %d bytes", largest.Load())
+	}
 }
 
 func TestPERCSlotsFollowSSRCs(t *testing.T) {
