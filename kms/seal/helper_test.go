@@ -60,7 +60,7 @@ func TestModule(t *testing.T) {
 	if out, err := create(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if out, err := create(); err == nil || !strings.Contains(string(out), "there is a key") {
+	if out, err := create(); err == nil || !strings.Contains(string(out), "already exists") {
 		t.Errorf("a second key: %v: %s", err, out)
 	}
 	start := func() seal.Keeper {
