@@ -35,10 +35,14 @@ type roomEncryption struct {
 func (e *roomEncryption) Send(event wire.Event, participants ...string) {
 	if body, ok := e.room.encode(event); ok {
 		for _, id := range participants {
-			if sess := e.capable[id]; sess != nil {
-				sess.enqueueEvent(body, true)
-			} else {
+			sess := e.capable[id]
+			if sess == nil {
 				e.connector.enqueueEvent(event)
+				continue
+			}
+			sess.enqueueEvent(body, true)
+			if changed, ok := event.(*wire.EncryptionChanged); ok {
+				sess.events.markStep(changed.Encryption.Step)
 			}
 		}
 	}
@@ -184,6 +188,10 @@ func (e *roomEncryption) handleGroupRequest(sess *Session, request wire.Request)
 		reply, refusal = &wire.E2EECommitOK{}, e.group.Commit(id, q, now)
 	case *wire.E2EEReady:
 		reply, refusal = &wire.E2EEReadyOK{}, e.group.Ready(id, q.Step, now)
+		// The client has acted on all earlier events, so no resume needs its Welcome or the commits.
+		if log := &sess.events; q.Step == log.step {
+			log.forget(log.stepSeq)
+		}
 	case *wire.E2EEReset:
 		reply, refusal = &wire.E2EEResetOK{}, e.group.Reset(id, q.Epoch, now)
 	}

@@ -33,6 +33,20 @@ func (c *client) createGroup() {
 	c.acknowledge()
 }
 
+func TestReadyAcknowledgesEarlierEvents(t *testing.T) {
+	w := newWorld(t, nil)
+	ann := w.encrypting("Ann", true)
+	must[*wire.E2EEKeyOK](ann, &wire.E2EEKey{KeyPackage: "k"})
+	must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: see[*wire.E2EETask](ann).Task, Commit: "c"})
+	executeSeq := ann.seq // the first member gets both steps at once
+	ann.acknowledge()
+	ann = ann.resume(executeSeq - 1)
+	if s := ann.acknowledge(); s.Phase != wire.PhaseExecute {
+		t.Errorf("replayed %+v", s)
+	}
+	w.connect().refused(wire.SessionGone, ann.resumption(executeSeq-1))
+}
+
 func TestPlaintextClientWaitsForTheFallback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, nil)

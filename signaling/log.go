@@ -11,6 +11,9 @@ type eventLog struct {
 	kept   []wire.Body
 	bytes  int
 	events int // most that are kept
+
+	// The newest step of end-to-end encryption, and the event that first announced it.
+	step, stepSeq int64
 }
 
 // add gives the event its number and keeps it, at the cost of the oldest.
@@ -42,6 +45,13 @@ func (l *eventLog) forget(seq int64) {
 	oldest := l.last - int64(len(l.kept))
 	if seq > oldest && seq <= l.last {
 		l.drop(int(seq - oldest))
+	}
+}
+
+// markStep records that the newest event announces a step of end-to-end encryption.
+func (l *eventLog) markStep(step int64) {
+	if step != l.step {
+		l.step, l.stepSeq = step, l.last
 	}
 }
 
