@@ -43,7 +43,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	}
 	sess.room.mu.Lock()
 	switch f.Request.(type) {
-	case *wire.Ping, *wire.History: // may be executed again
+	case *wire.Ping, *wire.History, *wire.E2EEReady: // may be executed again
 	default:
 		sess.replies.add(f.ID, sess.events.last, frame)
 	}
