@@ -48,7 +48,8 @@ func Direction(files []*File) []Finding {
 
 // refused says why the file may not import the package, "" when it may.
 func refused(f *File, pkg string) string {
-	from := first(f.Dir)
+	dir := withinDomain(f.Dir)
+	from := first(dir)
 	if strings.HasPrefix(pkg, browserStack) && from != "client" && from != "bench" && !f.Test {
 		return "imports " + pkg + ": only client, bench and tests may"
 	}
@@ -56,12 +57,12 @@ func refused(f *File, pkg string) string {
 	if !ours {
 		return ""
 	}
-	to := first(target)
+	to := first(withinDomain(target))
 	switch {
 	case to == "internal":
 		return ""
 	case from == to:
-		if target == to && f.Dir != to && !frontends[f.Dir] {
+		if target == to && dir != to && !frontends[dir] {
 			return fmt.Sprintf("subpackage %s imports its root package %s", f.Dir, to)
 		}
 		return ""
@@ -82,6 +83,15 @@ func refused(f *File, pkg string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s imports %s: no such edge in the import table", f.Dir, target)
+}
+
+// withinDomain maps internal/DOMAIN/name to DOMAIN/name. Such a package belongs to the domain and
+// follows its rules; it is placed there so that cmd can import it and other programs cannot.
+func withinDomain(dir string) string {
+	if rest, ok := strings.CutPrefix(dir, "internal/"); ok && domains[first(rest)] {
+		return rest
+	}
+	return dir
 }
 
 func first(dir string) string {

@@ -8,7 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/recorder"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/sfu"
 )

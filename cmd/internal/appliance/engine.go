@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/turn/offload"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/relay"
@@ -19,7 +20,7 @@ import (
 
 // engine is the TURN data plane with its packet filter.
 type engine struct {
-	relay.Selection
+	offload.Selection
 	offloader turn.Offloader
 	filter    *relay.Guard // nil: every packet reaches the server
 }
@@ -28,7 +29,7 @@ type engine struct {
 // "auto" falls back to user space.
 func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 	e := engine{offloader: turn.NoOffloader{}}
-	want := relay.SelectConfig{RequireKernel: cfg.Engine != config.EngineAuto, Allocations: cfg.Allocations, Addresses: local}
+	want := offload.Config{RequireKernel: cfg.Engine != config.EngineAuto, Allocations: cfg.Allocations, Addresses: local}
 	switch cfg.Engine {
 	case config.EngineOff:
 		return e, nil
@@ -39,7 +40,7 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 		want.LoadKernel = relay.NewTCX
 	}
 	var err error
-	if e.Selection, err = relay.Select(want); err != nil {
+	if e.Selection, err = offload.Select(want); err != nil {
 		return engine{}, fmt.Errorf("turn.engine: %w", err)
 	}
 	if e.Engine != nil {

@@ -7,14 +7,18 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/backup/place"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -40,31 +44,43 @@ func ScheduleOf(cfg config.Backup) Schedule {
 	}
 }
 
-// resolve reads the credentials.
-func (s Schedule) resolve() (regular.Schedule, error) {
-	out := regular.Schedule{Keys: s.Keys, To: s.To, Credentials: os.Getenv(credentialsVariable), Every: s.Every, Full: s.Full, Keep: s.Keep}
-	if s.Credentials != "" {
-		text, err := os.ReadFile(s.Credentials)
-		if err != nil {
-			return out, fmt.Errorf("backup credentials: %w", err)
-		}
-		out.Credentials = strings.TrimSpace(string(text))
+// readCredentials returns the ID:SECRET for buckets.
+func (s Schedule) readCredentials() (string, error) {
+	if s.Credentials == "" {
+		return os.Getenv(credentialsVariable), nil
 	}
-	return out, nil
+	text, err := os.ReadFile(s.Credentials)
+	if err != nil {
+		return "", fmt.Errorf("backup credentials: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
 }
 
-// Start runs scheduled backups of the target in the group.
+// Start runs scheduled backups of the target in the group, one Keeper for each destination.
 func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
 	if len(s.To) == 0 {
 		return nil
 	}
-	schedule, err := s.resolve()
+	credentials, err := s.readCredentials()
 	if err != nil {
 		return err
 	}
-	keepers, err := schedule.Open(target.Name, target.source(version), datadir.BackupState(target.Dir), log)
+	keys, err := age.ParseRecipients(strings.NewReader(strings.Join(s.Keys, "\n")))
 	if err != nil {
-		return err
+		return fmt.Errorf("backup keys: %w", err)
+	}
+	keepers := make([]*regular.Keeper, len(s.To))
+	for i, to := range s.To {
+		destination, err := openDestination(to, target.Name, credentials)
+		if err != nil {
+			return err
+		}
+		if keepers[i], err = regular.Open(regular.Config{
+			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
+			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
+		}); err != nil {
+			return err
+		}
 	}
 	for i, k := range keepers {
 		group.Go("backup to "+s.To[i], k.Run)
@@ -72,21 +88,32 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 	return nil
 }
 
+// openDestination returns the subdirectory of a service, such as "core", in a directory or bucket.
+func openDestination(to, service, credentials string) (regular.Place, error) {
+	if !isBucket(to) {
+		return place.Folder{In: to, Name: service}, nil
+	}
+	base, query, _ := strings.Cut(to, "?")
+	return place.NewBucket(strings.TrimRight(base, "/")+"/"+service+"?"+query, credentials, nil)
+}
+
+func isBucket(to string) bool { return strings.Contains(to, "://") }
+
 // ConfigureServices adds the schedule to the arguments and environment of services that are about
 // to start. The credentials file is not passed on, because a service may be unable to read it.
 func (s Schedule) ConfigureServices(services []supervisor.Service, dataDir string, log *slog.Logger) error {
 	if len(s.To) == 0 {
 		return nil
 	}
-	schedule, err := s.resolve()
+	credentials, err := s.readCredentials()
 	if err != nil {
 		return err
 	}
 	for i := range services {
 		child := &services[i]
 		child.Args = append(child.Args, s.args()...)
-		if schedule.Credentials != "" {
-			child.Env = append(child.Env, credentialsVariable+"="+schedule.Credentials)
+		if credentials != "" {
+			child.Env = append(child.Env, credentialsVariable+"="+credentials)
 		}
 		if os.Geteuid() != 0 {
 			continue
@@ -96,7 +123,7 @@ func (s Schedule) ConfigureServices(services []supervisor.Service, dataDir strin
 			return err
 		}
 		if uid != 0 { // root creates its own directories
-			grantDirectories(schedule.Directories(), child.Name, uid, log)
+			grantDirectories(slices.DeleteFunc(slices.Clone(s.To), isBucket), child.Name, uid, log)
 		}
 	}
 	return nil

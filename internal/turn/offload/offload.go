@@ -1,4 +1,5 @@
-package relay
+// Package offload selects and opens the engines that relay TURN channels outside the TURN server.
+package offload
 
 import (
 	"errors"
@@ -8,12 +9,14 @@ import (
 	"os"
 	"runtime"
 	"slices"
+
+	"github.com/sotto-edge/sotto/turn/relay"
 )
 
-// SelectConfig configures Select.
-type SelectConfig struct {
-	// LoadKernel is NewTCX or NewXDP; nil selects the batch engine alone.
-	LoadKernel func(flows int) (*Kernel, error)
+// Config configures Select.
+type Config struct {
+	// LoadKernel is relay.NewTCX or relay.NewXDP; nil selects the batch engine alone.
+	LoadKernel func(flows int) (*relay.Kernel, error)
 	// RequireKernel makes Select fail, instead of falling back, if the kernel engine is unavailable.
 	RequireKernel bool
 	// Allocations is the maximum number of allocations, which sizes the kernel's flow table.
@@ -24,10 +27,10 @@ type SelectConfig struct {
 
 // Selection is the result of Select. Closing Engine closes Kernel and Batch.
 type Selection struct {
-	Engine     Engine   // nil: no engine is available
-	Kernel     *Kernel  // nil: nothing is relayed in the kernel
-	Batch      *Batch   // nil: the server reads its sockets itself
-	Interfaces []string // interfaces that Kernel is attached to
+	Engine     relay.Engine  // nil: no engine is available
+	Kernel     *relay.Kernel // nil: nothing is relayed in the kernel
+	Batch      *relay.Batch  // nil: the server reads its sockets itself
+	Interfaces []string      // interfaces that Kernel is attached to
 	// Degraded says why the kernel does not relay, not on every interface, or not in the driver.
 	Degraded error
 }
@@ -40,7 +43,7 @@ const (
 
 // Select opens the best available engines: the kernel engine stacked on the batch engine, or
 // either of them alone.
-func Select(cfg SelectConfig) (Selection, error) {
+func Select(cfg Config) (Selection, error) {
 	var s Selection
 	if cfg.LoadKernel != nil {
 		s.openKernel(cfg)
@@ -49,12 +52,12 @@ func Select(cfg SelectConfig) (Selection, error) {
 		}
 	}
 	var err error
-	if s.Batch, err = NewBatch(BatchConfig{Shards: runtime.NumCPU() / 2, Below: s.Kernel != nil}); err != nil {
+	if s.Batch, err = relay.NewBatch(relay.BatchConfig{Shards: runtime.NumCPU() / 2, Below: s.Kernel != nil}); err != nil {
 		s.Batch, s.Degraded = nil, errors.Join(s.Degraded, err)
 	}
 	switch {
 	case s.Kernel != nil && s.Batch != nil:
-		s.Engine = NewStack(s.Kernel, s.Batch)
+		s.Engine = relay.NewStack(s.Kernel, s.Batch)
 	case s.Kernel != nil:
 		s.Engine = s.Kernel
 	case s.Batch != nil:
@@ -63,7 +66,7 @@ func Select(cfg SelectConfig) (Selection, error) {
 	return s, nil
 }
 
-func (s *Selection) openKernel(cfg SelectConfig) {
+func (s *Selection) openKernel(cfg Config) {
 	k, err := cfg.LoadKernel(min(flowsPerAllocation*cfg.Allocations, maxKernelFlows))
 	if errors.Is(err, os.ErrPermission) {
 		err = errors.New("this process is not permitted to use eBPF")
@@ -81,7 +84,7 @@ func (s *Selection) openKernel(cfg SelectConfig) {
 
 // attachByAddress attaches the kernel engine to the interfaces that have one of the addresses. It
 // returns their names, and the errors of those that failed.
-func attachByAddress(k *Kernel, local []netip.Addr) (attached []string, err error) {
+func attachByAddress(k *relay.Kernel, local []netip.Addr) (attached []string, err error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("relay: list network interfaces: %w", err)
@@ -101,7 +104,7 @@ func attachByAddress(k *Kernel, local []netip.Addr) (attached []string, err erro
 		}
 		if err := k.Attach(i.Index); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", i.Name, err))
-			if !errors.Is(err, ErrDriver) {
+			if !errors.Is(err, relay.ErrDriver) {
 				continue
 			}
 		}
