@@ -51,11 +51,9 @@ func (s *Session) AllowConnector(allow bool) {
 
 // checkApplicant reports whether the author of a KeyPackage may be given the keys.
 func (s *Session) checkApplicant(applicant member) bool {
-	participants, _ := s.owner.Roster()
-	listed := slices.ContainsFunc(participants, func(p wire.Participant) bool { return p.ID == applicant.Participant && p.Connector != "" })
 	switch {
 	case !s.checkInRoster(applicant.Credential):
-	case applicant.Connector == "" && !listed:
+	case applicant.Connector == "":
 		return true
 	case s.membership.pin == e2eeformat.PinZeroTrust:
 		s.raiseAlarm(&Alarm{AlarmDowngrade, applicant.Participant, "a connector applies to a Zero-Trust group"})

@@ -65,3 +65,28 @@ func TestCheckConnectors(t *testing.T) {
 		}
 	}
 }
+
+func TestServiceEntryDoesNotHideAMember(t *testing.T) {
+	for _, entry := range []wire.Participant{{ID: "eve", Connector: "recorder"}, {ID: "eve", Broadcast: true}} {
+		withMeeting(t, func(t *testing.T, n *node, ann, ben *peer) {
+			// Ann sees Eve arrive as a service, turn into a person and move away. Ben sees a person.
+			people := n.roster
+			n.roster = append(people[:2:2], entry)
+			ann.Handle(&wire.Joined{})
+			n.roster = people
+			eve := n.connect("eve", wire.EncryptionRequired)
+			n.roster = people
+			ann.Handle(&wire.Left{Participant: "eve", Reason: wire.LeftMoved})
+
+			keyPackage := eve.sent
+			if commit := n.order(ann, false, eve); commit.Welcome != "" {
+				t.Errorf("%+v: the applicant is added", entry)
+			}
+			eve.sent = keyPackage
+			n.distribute(n.order(ben, false, eve), eve)
+			if ann.expectAlarms(AlarmHidden); ann.encrypt() != nil {
+				t.Errorf("%+v: media is sent to the member", entry)
+			}
+		})
+	}
+}

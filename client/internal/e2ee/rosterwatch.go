@@ -3,6 +3,8 @@ package e2ee
 import (
 	"maps"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/e2eeformat"
 )
 
 // removalGrace is how long a participant that has left the roster may still have a leaf.
@@ -13,6 +15,7 @@ type rosterWatch struct {
 	present           map[string]bool
 	leftAt            map[string]time.Time
 	departed          map[string]bool // known to have left the meeting, not just the room
+	services          map[string]bool // ever listed as a connector or a broadcast
 	breakoutsOpen     bool
 	breakoutsClosedAt time.Time
 }
@@ -42,6 +45,19 @@ func (w *rosterWatch) noteDeparture(participant string) {
 		w.departed = map[string]bool{}
 	}
 	w.departed[participant] = true
+}
+
+func (w *rosterWatch) noteService(participant string) {
+	if w.services == nil {
+		w.services = map[string]bool{}
+	}
+	w.services[participant] = true
+}
+
+// accountsFor reports whether a member may hold the keys. Applications do not show the entry of a
+// service as a person, so it never accounts for an ordinary member.
+func (w *rosterWatch) accountsFor(c e2eeformat.Credential, now time.Time) bool {
+	return (c.Connector != "" || !w.services[c.Participant]) && w.knows(c.Participant, now)
 }
 
 // knows reports whether a participant is accounted for. While there are breakout rooms the roster

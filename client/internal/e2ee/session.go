@@ -393,6 +393,9 @@ func (s *Session) updateRoster() {
 	participants, breakoutsOpen := s.owner.Roster()
 	ids := make([]string, 0, len(participants))
 	for _, p := range participants {
+		if p.Broadcast || p.Connector != "" {
+			s.roster.noteService(p.ID)
+		}
 		if !p.Broadcast {
 			ids = append(ids, p.ID)
 		}
@@ -402,7 +405,7 @@ func (s *Session) updateRoster() {
 }
 
 func (s *Session) checkInRoster(c e2eeformat.Credential) bool {
-	known := s.roster.present[c.Participant] || s.roster.knows(c.Participant, time.Now())
+	known := s.roster.accountsFor(c, time.Now())
 	if !known {
 		s.raiseAlarm(&Alarm{AlarmHidden, c.Participant, "a member or applicant of the group is not in the roster"})
 	}

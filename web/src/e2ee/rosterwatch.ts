@@ -1,5 +1,7 @@
 // Checks the members of the MLS group against the participant list that the user sees.
 
+import type { GroupMember } from './status';
+
 /** How long a participant that has left the list may still have a leaf. */
 const removalGraceMs = 15_000;
 
@@ -7,6 +9,7 @@ export class RosterWatch {
   private present: ReadonlySet<string> = new Set();
   private readonly leftAt = new Map<string, number>();
   private readonly departedAt = new Map<string, number>(); // from the meeting, not to a breakout room
+  private readonly services = new Set<string>(); // ever listed as a connector or a broadcast
   private breakoutsOpen = false;
   private breakoutsClosedAt = -Infinity;
 
@@ -23,6 +26,19 @@ export class RosterWatch {
   /** Call when a participant has left the meeting. Participant IDs are not used again. */
   noteDeparture(participant: string, now: number): void {
     if (!this.departedAt.has(participant)) this.departedAt.set(participant, now);
+  }
+
+  /** Call for each entry of the list that is a connector or a broadcast. */
+  noteService(participant: string): void {
+    this.services.add(participant);
+  }
+
+  /**
+   * Reports whether a member may hold the keys. The entry of a service is not announced, so it never
+   * accounts for an ordinary member: the node could otherwise list one for an instant, unnoticed.
+   */
+  accountsFor({ participant, connector }: GroupMember, now: number): boolean {
+    return (connector !== undefined || !this.services.has(participant)) && this.knows(participant, now);
   }
 
   /** Reports whether the user sees, or has just seen, a participant in the list. */

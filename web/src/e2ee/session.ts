@@ -201,11 +201,10 @@ export class EncryptionSession {
 
   private mayAdd(member: GroupMember): boolean {
     const now = performance.now();
-    const listedAsConnector = this.store.get().people.some((p) => p.id === member.participant && p.connector);
     let kind: Alarm['kind'] | null = null;
-    if (!this.rosterWatch.knows(member.participant, now)) kind = 'hidden';
+    if (!this.rosterWatch.accountsFor(member, now)) kind = 'hidden';
     else if (member.connector && this.pin === 'zero-trust') kind = 'downgrade';
-    else if ((member.connector || listedAsConnector) && !this.consent.admit(member, now)) kind = 'connector';
+    else if (member.connector && !this.consent.admit(member, now)) kind = 'connector';
     if (kind) this.alarm({ kind, name: member.name });
     return !kind;
   }
@@ -281,13 +280,14 @@ export class EncryptionSession {
   private noteRoster(): void {
     const { people, breakouts } = this.store.get();
     this.identities.noteRoster(people.map((p) => p.id));
+    for (const p of people) if (p.connector || p.broadcast) this.rosterWatch.noteService(p.id);
     this.rosterWatch.update(people.filter((p) => !p.broadcast).map((p) => p.id), breakouts.rooms.length > 0, performance.now());
   }
 
   // Under the policy off the node orders no commits, so departed members keep their leaves.
   private checkRoster(): void {
     const members = this.inFallback ? [] : [...this.previous?.members.values() ?? []];
-    const hidden = members.filter((member) => !this.rosterWatch.knows(member.participant, performance.now()));
+    const hidden = members.filter((member) => !this.rosterWatch.accountsFor(member, performance.now()));
     if (this.store.get().encryption.paused === hidden.length > 0) return;
     for (const { name } of hidden) this.alarm({ kind: 'hidden', name });
     this.update({ set: { paused: hidden.length > 0 } });

@@ -56,3 +56,14 @@ test('the security code is six groups of five bytes modulo 100 000', () => {
 test('decrypted text loses what the node would have refused', () => {
   expect(sanitize(`a\u0000\u202eb\n\tc${'\u0301'.repeat(20)}`)).toBe(`ab\n\tc${'\u0301'.repeat(8)}`);
 });
+
+test('does not take the entry of a service for an ordinary member', () => {
+  const watch = new RosterWatch();
+  const eve = { participant: 'eve', name: 'Eve' };
+  watch.noteService('eve');
+  for (const listed of [['eve'], []]) {
+    watch.update(listed, false, 0);
+    expect(watch.accountsFor(eve, 1)).toBe(false);
+    expect(watch.accountsFor({ ...eve, connector: { admittedBy: 'ann', key: 'k' } }, 1)).toBe(true);
+  }
+});
