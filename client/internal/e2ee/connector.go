@@ -84,3 +84,14 @@ func checkConnectors(pin e2eeformat.Pin, before, after []member, commit *mls.Com
 	}
 	return nil
 }
+
+// checkSponsored refuses a connector that names this client falsely. In a Welcome, no other member
+// can tell.
+func (m *membership) checkSponsored(members []member) error {
+	for _, c := range members {
+		if c.AdmittedBy == m.self.Participant && m.sponsored[c.Participant] != string(c.leaf.SignatureKey) {
+			return &Alarm{AlarmConnector, c.Participant, "a connector names this client, which did not add it"}
+		}
+	}
+	return nil
+}

@@ -90,3 +90,31 @@ func TestServiceEntryDoesNotHideAMember(t *testing.T) {
 		})
 	}
 }
+
+func TestHostAcceptsOnlyItsOwnConnector(t *testing.T) {
+	connect := func(n *node) *peer {
+		r := n.connect("r", wire.EncryptionRequired)
+		r.membership.self.Connector, r.membership.self.AdmittedBy, r.sent = "recorder", "ann", nil
+		r.Handle(&wire.E2EEExcluded{Reason: wire.ResetRestart})
+		return r
+	}
+	withMeeting(t, func(t *testing.T, n *node, ann, ben *peer) {
+		r := connect(n)
+		ann.AllowConnector(true)
+		n.distribute(n.order(ann, false, r), r)
+		ann.Handle(&wire.E2EEExcluded{Reason: wire.ResetRestart})
+		n.roster = n.roster[1:] // so that the commit replaces Ann's leaf
+		n.distribute(n.order(ben, false, ann), ann)
+		if ann.expectAlarms(); ann.Status().Epoch != 3 || len(ann.Status().Members) != 3 {
+			t.Errorf("after a Welcome with its own connector: %+v", ann.Status())
+		}
+	})
+	withMeeting(t, func(t *testing.T, n *node, ann, _ *peer) {
+		r := connect(n)
+		ann.Handle(&wire.E2EEExcluded{Reason: wire.ResetRestart})
+		ann.Handle(&wire.E2EEWelcome{Epoch: 2, Welcome: n.order(r, true, ann).Welcome})
+		if ann.expectAlarms(AlarmConnector); ann.Status().Epoch != 1 {
+			t.Error("entered a group that the connector created")
+		}
+	})
+}

@@ -44,6 +44,7 @@ type membership struct {
 
 	signatureKey []byte            // private, and the same in each of the session's leaves
 	knownKeys    map[string]string // the public signature key of every member so far, by participant
+	sponsored    map[string]string // likewise, of the connectors that this client agreed to add
 
 	applicant *mls.Applicant
 	pending   *mls.PendingCommit
@@ -55,7 +56,7 @@ type membership struct {
 func (m *membership) newKeyPackage() (string, error) {
 	m.leave()
 	if m.signatureKey == nil {
-		m.signatureKey, m.knownKeys = make([]byte, ed25519.SeedSize), map[string]string{}
+		m.signatureKey, m.knownKeys, m.sponsored = make([]byte, ed25519.SeedSize), map[string]string{}, map[string]string{}
 		rand.Read(m.signatureKey)
 	}
 	var err error
@@ -142,6 +143,9 @@ func (m *membership) inspect(add wire.E2EEAdd) []byte {
 		m.report(err)
 		return nil
 	}
+	if credential.Connector != "" {
+		m.sponsored[credential.Participant] = string(leaf.SignatureKey)
+	}
 	return keyPackage
 }
 
@@ -217,6 +221,9 @@ func (m *membership) enter(number int64, next *mls.Epoch, commit *mls.CommitInfo
 	members, err := m.parseMembers(next)
 	if err == nil {
 		err = checkConnectors(settings.Pin, m.last.members, members, commit)
+	}
+	if err == nil {
+		err = m.checkSponsored(members)
 	}
 	if err != nil {
 		return err

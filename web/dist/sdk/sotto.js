@@ -3083,6 +3083,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	self;
 	hooks;
 	signatureKeys = /* @__PURE__ */ new Map();
+	sponsored = /* @__PURE__ */ new Map();
 	lastApplicant = null;
 	applicant = null;
 	entered = null;
@@ -3138,7 +3139,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
 			let n = await this.mls.inspect(S(t)), r = Qe(n);
-			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant === e && !this.isImpostor(n) && this.hooks.mayAdd(r);
+			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
@@ -3159,6 +3160,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 			members: Ar(t)
 		};
 		kr(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
@@ -3308,6 +3310,7 @@ var Mr = "sotto.v1", Nr = {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
+	services = /* @__PURE__ */ new Set();
 	breakoutsOpen = !1;
 	breakoutsClosedAt = -Infinity;
 	update(e, t, n) {
@@ -3318,6 +3321,12 @@ var Mr = "sotto.v1", Nr = {
 	}
 	noteDeparture(e, t) {
 		this.departedAt.has(e) || this.departedAt.set(e, t);
+	}
+	noteService(e) {
+		this.services.add(e);
+	}
+	accountsFor({ participant: e, connector: t }, n) {
+		return (t !== void 0 || !this.services.has(e)) && this.knows(e, n);
 	}
 	wasListed(e) {
 		return this.present.has(e) || this.leftAt.has(e);
@@ -3576,11 +3585,11 @@ var Mr = "sotto.v1", Nr = {
 		s(this.pin, e) && (this.update({ set: { pin: e } }), await this.transitions.endPlaintext());
 	}
 	mayAdd(e) {
-		let t = performance.now(), n = this.store.get().people.some((t) => t.id === e.participant && t.connector), r = null;
-		return this.rosterWatch.knows(e.participant, t) ? e.connector && this.pin === "zero-trust" ? r = "downgrade" : (e.connector || n) && !this.consent.admit(e, t) && (r = "connector") : r = "hidden", r && this.alarm({
-			kind: r,
+		let t = performance.now(), n = null;
+		return this.rosterWatch.accountsFor(e, t) ? e.connector && this.pin === "zero-trust" ? n = "downgrade" : e.connector && !this.consent.admit(e, t) && (n = "connector") : n = "hidden", n && this.alarm({
+			kind: n,
 			name: e.name
-		}), !r;
+		}), !n;
 	}
 	async offerKeyPackage() {
 		let e = await this.membership.apply();
@@ -3637,10 +3646,12 @@ var Mr = "sotto.v1", Nr = {
 	}
 	noteRoster() {
 		let { people: e, breakouts: t } = this.store.get();
-		this.identities.noteRoster(e.map((e) => e.id)), this.rosterWatch.update(e.filter((e) => !e.broadcast).map((e) => e.id), t.rooms.length > 0, performance.now());
+		this.identities.noteRoster(e.map((e) => e.id));
+		for (let t of e) (t.connector || t.broadcast) && this.rosterWatch.noteService(t.id);
+		this.rosterWatch.update(e.filter((e) => !e.broadcast).map((e) => e.id), t.rooms.length > 0, performance.now());
 	}
 	checkRoster() {
-		let e = (this.inFallback ? [] : [...this.previous?.members.values() ?? []]).filter((e) => !this.rosterWatch.knows(e.participant, performance.now()));
+		let e = (this.inFallback ? [] : [...this.previous?.members.values() ?? []]).filter((e) => !this.rosterWatch.accountsFor(e, performance.now()));
 		if (this.store.get().encryption.paused !== e.length > 0) {
 			for (let { name: t } of e) this.alarm({
 				kind: "hidden",

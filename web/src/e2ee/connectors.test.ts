@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { base64url, fromBase64, utf8 } from '../account/bytes';
 import { ConnectorConsent } from './connectors';
+import { newGroupId } from './format';
 import { Membership } from './membership';
 import type { GroupMember, Pin } from './status';
 import { loadMls } from './tsmls';
@@ -54,5 +55,28 @@ describe('a member', () => {
 
   it('refuses a connector in a Zero-Trust group', async () => {
     await expect(addConnector('zero-trust', 'ann')).rejects.toMatchObject({ kind: 'downgrade' });
+  });
+});
+
+describe('a host', () => {
+  async function meet() {
+    const mls = await loadMls();
+    const ann = new Membership(mls, 'room', { participant: 'ann', name: 'Ann' }, { pin: () => '', mayAdd: () => true, prove: async () => null, refusedImpostor() {} });
+    const connector = await mls.newApplicant(async () => utf8(JSON.stringify({ participant: 'r', name: 'Recorder', connector: 'recorder', admittedBy: 'ann' })));
+    return { ann, connector, keyPackage: await ann.apply() };
+  }
+
+  it('enters an epoch with the connector that it added', async () => {
+    const { ann, connector } = await meet();
+    const add = [{ participant: 'r', keyPackage: base64url(connector.keyPackage) }];
+    const { commit } = await ann.commit({ type: 'e2eeTask', task: 1, epoch: 1, create: true, remove: [], keep: [], add });
+    expect((await ann.applyCommit(1, base64url(commit))).members.size).toBe(2);
+  });
+
+  it('refuses a Welcome with a connector that falsely names it', async () => {
+    const { ann, connector, keyPackage } = await meet();
+    const group = await connector.createGroup(newGroupId({ room: 'room', pin: '', epochOffset: 0 }));
+    const { welcome } = await group.commit([], [fromBase64(keyPackage)]);
+    await expect(ann.applyWelcome(1, base64url(welcome ?? fromBase64('')))).rejects.toMatchObject({ kind: 'connector' });
   });
 });

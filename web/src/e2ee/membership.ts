@@ -49,6 +49,7 @@ export class Membership {
   private readonly self: GroupMember;
   private readonly hooks: MembershipHooks;
   private readonly signatureKeys = new Map<string, Uint8Array>(); // by participant, as first seen
+  private readonly sponsored = new Map<string, string>(); // the keys of the connectors that this client agreed to add
   private lastApplicant: Applicant | null = null;
   private applicant: Applicant | null = null; // until it is in a group
   private entered: Epoch | null = null;
@@ -138,7 +139,9 @@ export class Membership {
       const leaf = await this.mls.inspect(fromBase64(keyPackage));
       const member = parseMember(leaf);
       if (this.isImpostor(leaf)) this.hooks.refusedImpostor(member);
-      return member.participant === participant && !this.isImpostor(leaf) && this.hooks.mayAdd(member);
+      if (member.participant !== participant || this.isImpostor(leaf) || !this.hooks.mayAdd(member)) return false;
+      if (member.connector) this.sponsored.set(participant, member.connector.key);
+      return true;
     } catch {
       return false;
     }
@@ -159,6 +162,11 @@ export class Membership {
     if (impostor) throw new Violation('impostor', 'a participant has another signature key', parseCredential(impostor.credential).name);
     const epoch = { number, mls, members: membersOf(mls) };
     checkConnectors(this.entered, epoch, pin);
+    for (const { participant, connector } of epoch.members.values()) {
+      if (connector?.admittedBy === this.self.participant && this.sponsored.get(participant) !== connector.key) {
+        throw new Violation('connector', 'a connector names this client, which did not add it');
+      }
+    }
     for (const leaf of mls.leaves) this.signatureKeys.set(parseCredential(leaf.credential).participant, leaf.signatureKey);
     this.leave();
     this.entered = epoch;
@@ -167,7 +175,7 @@ export class Membership {
   }
 }
 
-// A Welcome does not show which member added a connector; its credential then has to do.
+// A Welcome does not show which member added a connector; only the member that it names can tell.
 function checkConnectors(before: Epoch | null, { mls, members }: Epoch, pin: Pin): void {
   const committer = mls.committer === null ? undefined : members.get(mls.committer);
   for (const [leaf, { participant, connector }] of members) {
