@@ -12,17 +12,17 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Addresses knows other ways to a room than its id. Rooms is the first implementation.
+// Addresses resolves short codes and personal rooms. Rooms implements it.
 type Addresses interface {
-	// Code returns the short code of a room, which is good until then at least, and when it ends.
+	// Code returns a room's short code, valid at least until the given time, and its expiry.
 	Code(ctx context.Context, room string, until time.Time) (string, time.Time, error)
-	// Find returns the room that a code stands for, or an error with the code not_found.
+	// Find returns the room that has a code, or an error with the code not_found.
 	Find(ctx context.Context, code string) (string, error)
 	// Personal returns the room that belongs to an account.
 	Personal(ctx context.Context, account string) (string, error)
 }
 
-// NoAddresses knows rooms by their ids alone.
+// NoAddresses supports neither short codes nor personal rooms.
 type NoAddresses struct{}
 
 var errNoAddresses = refuse(wire.Forbidden, "this server does not support meeting codes or personal rooms", "")
@@ -38,10 +38,12 @@ func (NoAddresses) Find(context.Context, string) (string, error) { return "", er
 // Personal refuses.
 func (NoAddresses) Personal(context.Context, string) (string, error) { return "", errNoAddresses }
 
-// CodeLife is how long a code is good for at least. The fewer there are, the less there is to guess.
+// CodeLife is the minimum lifetime of a short code. The fewer codes are valid, the harder they are
+// to guess.
 const CodeLife = 24 * time.Hour
 
-// Farthest is how far away a scheduled meeting may be, for whose day a code or a host token is wanted.
+// Farthest is how far in the future a code or a host token may be requested for a scheduled
+// meeting.
 const Farthest = 400 * 24 * time.Hour
 
 // scheduled reads the field until of a request; zero if it was left out.
@@ -56,7 +58,8 @@ func scheduled(until int64) (time.Time, *wire.Error) {
 	return t, nil
 }
 
-// RoomCode returns a short code for a room to whoever knows its id, good until then, and for CodeLife at least.
+// RoomCode returns a room's short code to any caller that knows the room id. The code is valid
+// until the given time, and for at least CodeLife.
 func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest) (wire.CodeReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
@@ -76,7 +79,8 @@ func (s *Service) RoomCode(ctx context.Context, room string, q wire.CodeRequest)
 	return wire.CodeReply{Code: code, ExpiresAt: expires.UnixMilli()}, nil
 }
 
-// FindRoom returns the room that a code stands for. Who asks from outside is to be limited by the front door: a code can be guessed.
+// FindRoom returns the room that has a code. Codes can be guessed, so the frontend must rate-limit
+// external callers.
 func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindReply, error) {
 	code, ok := id.ParseCode(q.Code)
 	if !ok {
@@ -92,13 +96,13 @@ func (s *Service) FindRoom(ctx context.Context, q wire.FindRequest) (wire.FindRe
 	return wire.FindReply{Room: room}, nil
 }
 
-// Accounts says on whose behalf a request is made.
+// Accounts identifies the account that makes a request.
 type Accounts interface {
 	// Account returns the opaque id of the account, "" for a guest.
 	Account(ctx context.Context) string
 }
 
-// NoAccounts knows guests only.
+// NoAccounts treats every caller as a guest.
 type NoAccounts struct{}
 
 // Account implements Accounts.
@@ -213,7 +217,7 @@ func (r *Rooms) Personal(_ context.Context, account string) (string, error) {
 	return r.ids.Personal(account), nil
 }
 
-// Invite returns the proper spelling of what an invitation to a room has: its id, and its code if there is one.
+// Invite returns the canonical form of the room id and the optional code of an invitation.
 func (s *Service) Invite(ctx context.Context, room, code string) (string, string, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {

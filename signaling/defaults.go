@@ -10,15 +10,15 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// How long the tokens of Tokens are good for.
+// Lifetimes of the tokens that Tokens issues.
 const (
 	SeatLife = 5 * time.Minute
 	HostLife = 30 * 24 * time.Hour
-	ViewLife = 24 * time.Hour // of a link to watch that a host hands out
-	PassLife = 24 * time.Hour // through a long day
+	ViewLife = 24 * time.Hour // of a viewer token that a host issues
+	PassLife = 24 * time.Hour // of a rejoin token
 )
 
-// Tokens is the Authenticator for tokens that this node, or another with the same key, has signed.
+// Tokens is the Authenticator for tokens signed by this node, or by another with the same key.
 type Tokens struct {
 	Signer *token.Signer
 	Owner  token.Bearer     // the owner's token; zero: there is none
@@ -92,7 +92,7 @@ func (t *Tokens) IssueHost(_ context.Context, room string, until time.Time) (str
 	return t.Signer.Sign(token.Claims{Audience: token.Host, Room: room, ID: id.New("h_"), Expires: expires})
 }
 
-// IssueOpener returns a token that allows its bearer to open meetings: what an administrator hands out.
+// IssueOpener returns a token that allows its bearer to create meetings. Administrators issue it.
 func (t *Tokens) IssueOpener(life time.Duration) (string, time.Time, error) {
 	expires := t.now().Add(life).Truncate(time.Second)
 	text, err := t.Signer.Sign(token.Claims{Audience: token.Open, ID: id.New("o_"), Expires: expires})
@@ -162,9 +162,8 @@ func (t *Tokens) IssueView(_ context.Context, room string) (string, time.Time, e
 	return t.IssueStream(room, true, "", ViewLife)
 }
 
-// OpenHouse is the Policy of a single appliance: whoever sits at the machine, or shows a good token, may open meetings; whoever
-// has the link and a token may join; hosts moderate
-// and record.
+// OpenHouse is the default Policy: a trusted local caller or the bearer of a valid token may create
+// meetings, any client with a join token may join, and hosts may moderate and record.
 type OpenHouse struct{}
 
 // Open implements Policy.

@@ -9,27 +9,28 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Witness hears how meetings live: that one is opened, begins and ends, who comes and goes or is refused, what hosts do to others, that it
-// is recorded. Never what is said or written.
-// It is called by one goroutine, in the order in which it happened. While it takes its time, meetings go on; of what it keeps waiting
-// for too long it never hears.
+// Witness receives the lifecycle events of meetings: creation, start and end, joins, departures and
+// refusals, moderation and recording. It never receives media or chat content.
+//
+// One goroutine calls it, in event order. A slow Witness does not block meetings; events are
+// dropped when its queue is full.
 type Witness interface {
 	Witness(e LifeEvent)
 }
 
-// LifeEvent is what has happened, in a room.
+// LifeEvent is a lifecycle event of a room.
 type LifeEvent struct {
 	Type LifeEventType
 	At   time.Time
 	Room string
-	Who  Person        // who came or went, opened the meeting, or was moderated; nobody: everybody else was
-	By   Person        // who moderated or records; of the latter the ID alone; nobody: the administrator
-	Why  string        // someone left: wire.LeftReason; a recording ended: wire.RecordingEnd; for others see their types
-	For  time.Duration // how long they were there
-	From string        // address of who opened the meeting or was refused
+	Who  Person        // joined, left, created the meeting or was moderated; zero: all other participants
+	By   Person        // the moderator, or only the ID of the participant that records; zero: the administrator
+	Why  string        // a wire.LeftReason or a wire.RecordingEnd; for other events see their types
+	For  time.Duration // how long the participant was present
+	From string        // address of the client that created the meeting or was refused
 }
 
-// Person is a participant as far as others may know of it.
+// Person identifies a participant in a LifeEvent.
 type Person struct {
 	ID, Name string
 	Account  string // opaque id of the account; empty: a guest
@@ -38,27 +39,27 @@ type Person struct {
 	Metadata string // from the join token
 }
 
-// LifeEventType says what has happened.
+// LifeEventType is the kind of a LifeEvent.
 type LifeEventType int
 
-// What happens in the life of a meeting.
+// The lifecycle events of a meeting.
 const (
-	MeetingStarted LifeEventType = iota // the first participant is there
-	MeetingEnded                        // the last one has gone
+	MeetingStarted LifeEventType = iota // the first participant has joined
+	MeetingEnded                        // the last participant has left
 	ParticipantJoined
 	ParticipantLeft
 	RecordingStarted
 	RecordingEnded
-	MeetingOpened // there is a link; Why is what allowed it: OpenedByAccount, OpenedByToken or OpenedHere
-	Moderated     // a host has done something about others, or about who may come in; Why is the wire.Action, admit, refuse or door
-	EntryRefused  // to somebody whose token is not good; Why is the wire.Code
+	MeetingOpened // the room was created; Why is OpenedByAccount, OpenedByToken or OpenedHere
+	Moderated     // a host acted on participants or on the admission policy; Why is the wire.Action, admit, refuse or door
+	EntryRefused  // a client's token was refused; Why is the wire.Code
 )
 
-// Why a meeting could be opened.
+// What authorized the creation of a meeting.
 const (
 	OpenedByAccount = "account"
-	OpenedByToken   = "token"   // of the owner, or one that an administrator has made
-	OpenedHere      = "machine" // by somebody on this machine, or by the administrator
+	OpenedByToken   = "token"   // the owner token, or one that an administrator issued
+	OpenedHere      = "machine" // a trusted local request, or the administrator
 )
 
 // waitingLife is how many events may wait for the Witness.

@@ -13,20 +13,21 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Link is one connection of a client, whatever carries its frames. The front door makes it with Connect, says with Carry how
-// frames are sent, gives what it reads to Receive (from one goroutine), and calls Disconnect once when it has read its last.
+// Link is one client connection, independent of its transport. A frontend creates it with Connect,
+// registers a sender with Carry, passes received frames to Receive from one goroutine, and calls
+// Disconnect once after its last read.
 type Link struct {
 	svc    *Service
 	remote string
-	from   netip.Prefix // of whose share it is
+	from   netip.Prefix // the source whose connection share it uses
 
-	// Of the goroutine that calls Receive.
+	// Owned by the goroutine that calls Receive.
 	session *Session
 	lobby   *roomLobby // of the latest knock; nil if it never knocked
 	knockID string
 	strikes *rate.Limiter
 
-	known bool // somebody has a seat by it, or has knocked; guarded by the Service's lock
+	known bool // it has joined or knocked; guarded by the Service's lock
 
 	// mu is a leaf: it may be taken with a room's lock held, and nothing is taken or called with it held.
 	mu       sync.Mutex
@@ -41,11 +42,11 @@ type Link struct {
 	deadline *time.Timer
 }
 
-// Carrier sends frames, or closes the connection in the way it is told. With an error it says that nothing more can be sent. It
-// is called by one goroutine at a time.
+// Carrier sends frames, or closes the connection as instructed. An error means that nothing more
+// can be sent. One goroutine at a time calls it.
 type Carrier func(frames [][]byte, closing *Closing) error
 
-// Closing says how a connection is to be closed.
+// Closing describes how to close a connection.
 type Closing struct {
 	Code   int // of the WebSocket close frame
 	Reason string
@@ -57,7 +58,7 @@ const (
 	strikePerSecond = 1
 )
 
-// Connect takes a new connection of a client with that address.
+// Connect registers a new connection from the given remote address.
 func (s *Service) Connect(remote string) (*Link, error) {
 	l := &Link{
 		svc: s, remote: remote, from: ratelimit.SourceOf(remote), strikes: rate.NewLimiter(strikePerSecond, strikeBurst),
@@ -129,8 +130,8 @@ func outside() *wire.Error {
 	return refuse(wire.BadRequest, "the first request must be join, resume or knock", "")
 }
 
-// Carry has c called from now on whenever there is something to send. The goroutine that calls it is the Link's and lives as long
-// as there is: of a connection on which nothing happens it costs nothing.
+// Carry registers c to be called whenever there is something to send. The Link's sending goroutine
+// runs only while frames are queued, so an idle connection needs none.
 func (l *Link) Carry(c Carrier) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,8 +139,8 @@ func (l *Link) Carry(c Carrier) {
 	l.signal()
 }
 
-// Take returns what is to be sent: frames first and, when there are none left and the connection is to be closed, how. It answers
-// false when there is nothing. With a Carrier it is not for others to call.
+// Take returns the queued frames or, once none are left and the connection is to be closed, how to
+// close it. It returns false if there is neither. Do not call it after Carry.
 func (l *Link) Take() (frames [][]byte, closing *Closing, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -177,8 +178,8 @@ func (l *Link) carry(done chan struct{}) {
 	}
 }
 
-// Disconnect says that the connection is gone, so that a Carrier cannot be at work for long, and waits for it. The seat is kept
-// for the resume window.
+// Disconnect reports that the connection is closed, and waits for the Carrier to return. The
+// session is kept for the resume window.
 func (l *Link) Disconnect() {
 	l.mu.Lock()
 	l.carrier = nil

@@ -8,8 +8,9 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// NodeMedia is the Media of a real node. The node hears of its Observer, the Service, when it is made, and the Service of its Media:
-// make the Service with a NodeMedia, then the node, then set Node, all before the first connection is let in.
+// NodeMedia implements Media with an sfu.Node. The node and the Service refer to each other: create
+// the Service with a NodeMedia, then the node with the Service as its Observer, then set Node, all
+// before accepting connections.
 type NodeMedia struct{ Node *sfu.Node }
 
 // Join implements Media.

@@ -61,7 +61,7 @@ func (s *Service) stopRecording(ctx context.Context, room, by string) error {
 	return nil
 }
 
-// StartRecording records a live room in the name of the administrator. Everybody in it is told.
+// StartRecording records a live room on behalf of the administrator, and notifies its participants.
 func (s *Service) StartRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
 		return refuse(wire.NotFound, "the room has no active meeting", "")
@@ -69,7 +69,7 @@ func (s *Service) StartRecording(ctx context.Context, room string) error {
 	return s.record(ctx, room, "")
 }
 
-// StopRecording ends the recording of a live room in the name of the administrator.
+// StopRecording ends the recording of a live room on behalf of the administrator.
 func (s *Service) StopRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
 		return refuse(wire.NotFound, "the room has no active meeting", "")

@@ -17,8 +17,8 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// Domain is what this package keeps in the store: the rooms that were closed for good, who may come into others, and
-// their short codes.
+// Domain is this package's store schema: permanently closed rooms, admission policies and short
+// codes.
 var Domain = store.NewDomain("signaling", migrations)
 
 var (
@@ -29,8 +29,8 @@ var (
 		ON CONFLICT (room) DO UPDATE SET lobby = excluded.lobby, locked = excluded.locked, barred = excluded.barred`)
 )
 
-// Rooms is the Directory of the nodes that share a room key and a store. Ids carry their own proof, so only the closed rooms
-// are recorded, and those whose door is not open to everybody.
+// Rooms is the Directory of the nodes that share a room key and a store. Room ids are
+// self-authenticating, so only closed rooms and rooms with an admission policy are stored.
 type Rooms struct {
 	ids *id.Rooms
 	db  *store.Store // nil: in memory only
@@ -42,7 +42,8 @@ type Rooms struct {
 	encryption map[string]EncryptionPolicy
 }
 
-// NewRooms returns the directory for the ids. Without a store closed rooms are known until the process ends.
+// NewRooms returns a Directory for the ids. Without a store, its state is lost when the process
+// ends.
 func NewRooms(ids *id.Rooms, db *store.Store) *Rooms {
 	return &Rooms{
 		ids: ids, db: db, closed: map[string]bool{}, doors: map[string]Door{}, codes: map[string]shortCode{},

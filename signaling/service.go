@@ -42,7 +42,7 @@ type counters struct {
 	e2ee                                                      [group.Occurrences]atomic.Int64
 }
 
-// Stats are figures for operators. The first three are of now, the others count from the start.
+// Stats holds the metrics of a Service.
 type Stats struct {
 	Rooms      int   `metric:"rooms" help:"Rooms held in memory."`
 	Sessions   int   `metric:"sessions" help:"Participant sessions."`
@@ -81,10 +81,11 @@ func New(cfg Config, log *slog.Logger) (*Service, error) {
 	return s, nil
 }
 
-// Heartbeat returns how often a front door checks its connections.
+// Heartbeat returns the interval at which a frontend checks its connections.
 func (s *Service) Heartbeat() time.Duration { return s.cfg.Heartbeat }
 
-// Stop tells every client that the server stops and when to try again, and has their connections closed. New ones are refused.
+// Stop notifies every client of the shutdown and of when to reconnect, closes their connections,
+// and refuses new ones.
 func (s *Service) Stop(reason string, retryAfter time.Duration) {
 	s.mu.Lock()
 	if s.stopping {
@@ -114,9 +115,9 @@ func (s *Service) Stop(reason string, retryAfter time.Duration) {
 	}
 }
 
-// Close stops, waits until the front doors have let go of every connection, ends all sessions, and returns when nothing of the
-// Service runs any more. It may be called twice: what the media side says after the first time, that a recording has ended, is told to the
-// Witness, and the second time waits for that.
+// Close calls Stop, waits until the frontends have released every connection, ends all sessions,
+// and returns when the Service's goroutines have exited. Call it again after closing the media node
+// to wait until the Witness has received the end of any recording.
 func (s *Service) Close() error {
 	s.closeOnce.Do(func() {
 		s.Stop("the server is shutting down", 0)
@@ -224,7 +225,7 @@ func (s *Service) room(id string) *room {
 	return s.rooms[id]
 }
 
-// Stats returns the figures of now.
+// Stats returns the current metrics.
 func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	st := Stats{Rooms: len(s.rooms), Sessions: len(s.sessions), Links: len(s.links)}
@@ -250,8 +251,8 @@ type RoomInfo struct {
 // ParticipantInfo describes a participant to operators.
 type ParticipantInfo struct {
 	wire.Participant
-	Client string // software, as it calls itself
-	Remote string // address of its newest connection
+	Client string // software name, as reported by the client
+	Remote string // address of its latest connection
 	Joined time.Time
 }
 
@@ -280,7 +281,7 @@ func (s *Service) Room(id string) (RoomInfo, bool) {
 	return r.info(), true
 }
 
-// Remove removes a participant in the name of the administrator.
+// Remove removes a participant on behalf of the administrator.
 func (s *Service) Remove(room, participant string) error {
 	r := s.room(room)
 	if r == nil {
@@ -298,7 +299,7 @@ func (s *Service) Remove(room, participant string) error {
 	return nil
 }
 
-// CloseRoom closes a room for good, with everybody in it.
+// CloseRoom closes a room permanently and ends its sessions.
 func (s *Service) CloseRoom(ctx context.Context, room string) error {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
@@ -322,7 +323,7 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 	return nil
 }
 
-// OpenMeeting makes a new room for a caller. The URL is the front door's to fill in.
+// OpenMeeting creates a room for a caller. The frontend fills in the URL.
 func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingRequest) (wire.Meeting, error) {
 	authorised := false
 	if c.Bearer != "" {
@@ -366,7 +367,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	return wire.Meeting{Room: room, HostToken: host}, nil
 }
 
-// JoinToken makes a token that gives its bearer a seat in the room.
+// JoinToken issues a token that lets its bearer join the room.
 func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenRequest) (wire.TokenReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {
@@ -402,7 +403,8 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	return wire.TokenReply{Token: text, Role: p.Role, ExpiresAt: expires.UnixMilli()}, nil
 }
 
-// WatchToken makes a token that lets its bearers watch the room's broadcast. Only a host gets one.
+// WatchToken issues a token that lets its bearers watch the room's broadcast. Only a host may
+// request one.
 func (s *Service) WatchToken(ctx context.Context, room string, r wire.WatchRequest) (wire.WatchReply, error) {
 	proper, err := s.cfg.Directory.Lookup(ctx, room)
 	if err != nil {

@@ -23,16 +23,17 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Media makes endpoints of conferences. NodeMedia is the real one.
+// Media creates the endpoints of conferences. NodeMedia implements it.
 //
-// Errors of it and of Endpoint that are a *wire.Error go to the client as they are; others are logged and called internal.
+// A *wire.Error from Media or Endpoint is sent to the client unchanged; any other error is logged
+// and reported as internal.
 type Media interface {
 	Join(ctx context.Context, conference string, o sfu.JoinOptions) (Endpoint, error)
 	// JoinOffered is for clients that offer; it returns the answer.
 	JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (Endpoint, *sfu.Offer, error)
 }
 
-// Endpoint is one participant's media: what *sfu.Endpoint does. Methods may be called from any goroutine.
+// Endpoint is one participant's media, as in *sfu.Endpoint. It is safe for concurrent use.
 type Endpoint interface {
 	Tracks(ctx context.Context) (map[sfu.Source]sfu.TrackID, error)
 	Publish(ctx context.Context, p sfu.Publish) (sfu.TrackID, error)
@@ -51,118 +52,122 @@ type Endpoint interface {
 	Close() error
 }
 
-// Recorder records conferences. NodeMedia is the real one, of a node that has a recorder. That a recording has begun or ended is
-// heard as an event. Refusals that are meant for clients are a *wire.Error.
+// Recorder records conferences. NodeMedia implements it if its node has a recorder. The start and
+// the end of a recording arrive as SFU events. Errors meant for clients are a *wire.Error.
 type Recorder interface {
-	// StartRecording begins to record; by says who wants it, "" is the administrator.
+	// StartRecording starts a recording for the participant by; "" is the administrator.
 	StartRecording(ctx context.Context, conference, by string) error
-	// StopRecording ends it, and returns when it is on disk.
+	// StopRecording ends the recording, and returns when it is on disk.
 	StopRecording(ctx context.Context, conference string) error
 }
 
-// Principal is who somebody is, as an Authenticator vouches for.
+// Principal is a client's identity, as verified by an Authenticator.
 type Principal struct {
 	Room string
 	Role wire.Role
-	Name string // empty: the one that join asks for
+	Name string // empty: the name in the join request
 	ID   string // for logs
 
 	Account  string // its opaque id; empty: a guest
 	Domain   string // mail domain of the account; empty: a guest
-	Metadata string // said of them by who made the token, for programs
+	Metadata string // application data set by the token's issuer
 
-	admitted bool // neither the lobby nor a lock concerns them
-	pass     Pass // to come back with
+	admitted bool // exempt from the lobby and the lock
+	pass     Pass // claims of the rejoin token
 }
 
-// Person is the same for all seats that somebody takes in the room one after the other, and another one for everybody: many may show one
-// token.
+// Person returns an id that is the same for all consecutive sessions of one person in the room, and
+// differs between people who share a join token.
 func (p Principal) Person() string { return p.pass.Holder }
 
-// Caller is who asks for a meeting.
+// Caller is the sender of a request to create a meeting, or to publish or watch a stream.
 type Caller struct {
-	Loopback bool   // from this machine, by the real address of the peer
-	Bearer   string // the token shown; empty: none
-	Remote   string // address of the peer; empty: it is the appliance itself
+	Loopback bool   // the request comes from this host, and loopback is trusted
+	Bearer   string // the bearer token; empty: none
+	Remote   string // address of the peer; empty: the appliance itself
 }
 
-// Authenticator says who somebody is, and vouches for it in tokens. Tokens is the first implementation.
+// Authenticator issues and verifies tokens. Tokens implements it.
 type Authenticator interface {
-	// Seat returns whom a join token names.
+	// Seat verifies a join token and returns its principal.
 	Seat(ctx context.Context, token string) (Principal, error)
 	// Host checks that a host token is for the room.
 	Host(ctx context.Context, token, room string) error
-	// Opener checks that a token allows its bearer to open meetings.
+	// Opener checks that a token allows its bearer to create meetings.
 	Opener(ctx context.Context, token string) error
-	// IssueSeat returns a join token and when it ends.
+	// IssueSeat returns a join token and its expiry.
 	IssueSeat(ctx context.Context, p Principal) (string, time.Time, error)
-	// IssueHost returns a host token for a room, which is good until then, and for HostLife at least.
+	// IssueHost returns a host token for a room, valid until the given time and for at least
+	// HostLife.
 	IssueHost(ctx context.Context, room string, until time.Time) (string, error)
 }
 
-// Policy says what somebody may do. OpenHouse is the first implementation.
+// Policy authorizes requests: each method returns nil to allow one. OpenHouse implements it.
 type Policy interface {
-	// Open says whether a meeting may be opened. authorised: the caller has shown a good token.
+	// Open authorizes creating a meeting. authorised reports whether the caller has a valid token.
 	Open(ctx context.Context, c Caller, authorised bool) error
-	// Join says whether a seat may be taken.
+	// Join authorizes joining a room.
 	Join(ctx context.Context, p Principal) error
-	// Moderate says whether others may be muted or removed.
+	// Moderate authorizes moderating other participants.
 	Moderate(ctx context.Context, p Principal) error
-	// Record says whether the meeting may be recorded.
+	// Record authorizes recording the meeting.
 	Record(ctx context.Context, p Principal) error
-	// Data says whether the participant may have data channels. One who may not has none, and is told so by the limits.
+	// Data authorizes data channels. A refused participant still joins, and its limits show that it
+	// has none.
 	Data(ctx context.Context, p Principal) error
 }
 
-// Directory knows which rooms there are. Rooms is the first implementation.
+// Directory creates and looks up rooms. Rooms implements it.
 type Directory interface {
 	// Create returns the id of a new room.
 	Create(ctx context.Context) (string, error)
-	// Lookup returns the proper spelling of a room's id, or an error with the code not_found or room_closed.
+	// Lookup returns the canonical form of a room id, or an error with the code not_found or
+	// room_closed.
 	Lookup(ctx context.Context, room string) (string, error)
-	// Close closes a room for good.
+	// Close closes a room permanently.
 	Close(ctx context.Context, room string) error
-	// Door returns who may come into a room; open to everybody if nothing was kept.
+	// Door returns a room's admission policy; the zero value if none is stored.
 	Door(ctx context.Context, room string) (Door, error)
-	// SetDoor keeps who may come into a room.
+	// SetDoor stores a room's admission policy.
 	SetDoor(ctx context.Context, room string, d Door) error
 }
 
-// ICEServers says which STUN and TURN servers a participant should use. A nil one means none.
+// ICEServers returns the STUN and TURN servers that a participant should use. Nil means none.
 type ICEServers interface {
 	For(ctx context.Context, p Principal) ([]wire.ICEServer, error)
 }
 
-// Config is what a Service is made of. Fields left zero get the default in brackets; Media, Auth and Directory must be set.
+// Config configures a Service. Media, Auth and Directory are required; the comments give the
+// defaults of the other fields.
 type Config struct {
 	Media              Media
 	Auth               Authenticator
 	Policy             Policy // OpenHouse
 	Directory          Directory
 	ICE                ICEServers         // none
-	Recorder           Recorder           // nobody records
+	Recorder           Recorder           // none: recording is disabled
 	Connector          Connector          // none: a recording makes the meeting fall back to plaintext
 	Streams            Streams            // NoStreams
-	Passes             Passes             // Auth, if it vouches for passes too; NoPasses
-	Addresses          Addresses          // Directory, if it knows them too; NoAddresses
+	Passes             Passes             // Auth if it implements Passes, otherwise NoPasses
+	Addresses          Addresses          // Directory if it implements Addresses, otherwise NoAddresses
 	Accounts           Accounts           // NoAccounts; it may also implement EncryptionMinimums
 	EncryptionPolicies EncryptionPolicies // Directory, if it stores them too; otherwise in memory
-	Witness            Witness            // nobody
+	Witness            Witness            // none
 
 	DefaultEncryption EncryptionPolicy // of rooms without a policy of their own [preferred]
 
-	ResumeWindow time.Duration // how long a seat is kept without a connection [30 s]
+	ResumeWindow time.Duration // how long a session is kept without a connection [30 s]
 	JoinTimeout  time.Duration // how long a connection may take to join or resume [15 s]
-	Heartbeat    time.Duration // how often a front door checks its connections [10 s]
+	Heartbeat    time.Duration // interval at which a frontend checks its connections [10 s]
 
-	DataBytes         int // of one message on a data channel; 0: Media has no data channels
-	Participants      int // in one room [100]
-	Viewers           int // of one room, without a seat [500]
-	RequestsPerSecond int // sustained, of one session [50]
-	RequestBurst      int // at once, of one session [100]
-	QueuedEvents      int // that a connection may lag behind; as many again are kept for resume [1024]
-	Links             int // connections at once [8192]
-	WaitingLinks      int // connections that have not joined yet, at once [4096]; one address has no more than it leaves to others
+	DataBytes         int // maximum size of a data channel message; 0: Media has no data channels
+	Participants      int // maximum per room [100]
+	Viewers           int // maximum broadcast viewers per room [500]
+	RequestsPerSecond int // sustained rate per session [50]
+	RequestBurst      int // burst per session [100]
+	QueuedEvents      int // events that a connection may lag behind; as many again are kept for resume [1024]
+	Links             int // maximum open connections [8192]
+	WaitingLinks      int // maximum connections that have not joined, shared fairly between sources [4096]
 }
 
 // queuedBytes bounds the events that are kept for one session, beside their number: an offer of fifty sections has 60 KiB.

@@ -11,28 +11,29 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// StreamRequest is what a client sends that makes the offer itself, and hears of nothing but the answer (package whip).
+// StreamRequest is the request of a client that sends an offer and receives only the answer
+// (package whip).
 type StreamRequest struct {
 	Room   string
 	Caller Caller
-	Name   string // of the seat; empty: the token's, or "Live"
+	Name   string // participant name; empty: the token's, or "Live"
 	Client string // software
 	Remote string // address
-	Screen bool   // the picture is a screen's, not a camera's
+	Screen bool   // the video is a screen share, not a camera
 	Offer  sfu.ClientOffer
 }
 
-// Streams says whom a token lets publish into a room, or watch it, without the signaling. Tokens is the first implementation.
+// Streams issues and verifies the tokens for WHIP and WHEP. Tokens implements it.
 type Streams interface {
-	// Ingest returns whom a token for publishing into the room names.
+	// Ingest verifies a token for publishing into the room and returns its principal.
 	Ingest(ctx context.Context, token, room string) (Principal, error)
-	// View returns whom a token for watching the room names.
+	// View verifies a token for watching the room and returns its principal.
 	View(ctx context.Context, token, room string) (Principal, error)
-	// IssueView returns a token for watching the room, and when it ends.
+	// IssueView returns a token for watching the room, and its expiry.
 	IssueView(ctx context.Context, room string) (string, time.Time, error)
 }
 
-// NoStreams takes no tokens.
+// NoStreams refuses all tokens.
 type NoStreams struct{}
 
 // Ingest refuses.
@@ -50,8 +51,8 @@ func (NoStreams) IssueView(context.Context, string) (string, time.Time, error) {
 	return "", time.Time{}, refuse(wire.Forbidden, "viewers are not supported on this server", "")
 }
 
-// Stream is a publisher with a seat, or a viewer without one, whose client made the offer. Its methods may be called from any
-// goroutine.
+// Stream is a WHIP publisher, which is a participant, or a WHEP viewer, which is not. It is safe
+// for concurrent use.
 type Stream struct {
 	svc      *Service
 	id       string
@@ -61,13 +62,14 @@ type Stream struct {
 	done     <-chan struct{}
 }
 
-// ID names the stream in logs; a publisher's is that of the participant.
+// ID identifies the stream in logs. A publisher's is its participant id.
 func (st *Stream) ID() string { return st.id }
 
-// Done is closed when the stream has ended: by Close, by a host, by the client's goodbye, or because its transport failed.
+// Done is closed when the stream has been ended by Close, a host, the client or a transport
+// failure.
 func (st *Stream) Done() <-chan struct{} { return st.done }
 
-// ICEServers are the STUN and TURN servers that the client should use.
+// ICEServers returns the STUN and TURN servers that the client should use.
 func (st *Stream) ICEServers() []wire.ICEServer { return st.ice }
 
 // Restart takes the client's new ICE credentials and returns the server's.
@@ -110,7 +112,8 @@ func (s *Service) admitStream(ctx context.Context, r *StreamRequest, check func(
 	return p, ice, nil
 }
 
-// Ingest gives a publisher that offers a seat in its room, where everybody sees it.
+// Ingest joins a publisher to its room as a visible participant and returns the answer to its
+// offer.
 func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Offer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

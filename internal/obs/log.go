@@ -1,11 +1,8 @@
-// Package obs is how the appliance is watched: it makes the logger that main
-// hands to everybody, and the metrics of a process with labels whose values
-// are known beforehand.
+// Package obs provides the logger and the Prometheus metrics of a process.
 //
-// It promises that no label value comes from outside: one hostile client
-// cannot make a million time series. It holds no global logger and no global
-// registry, and nothing on the packet path uses it; that counts in plain
-// fields, which are read here when somebody asks.
+// Label values are fixed in advance and never come from a client, so a client cannot create time
+// series. There is no global logger or registry. The packet path does not use this package: it
+// counts in plain fields, which are read when metrics are scraped.
 package obs
 
 import (

@@ -21,17 +21,19 @@ import (
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 )
 
-// Config is what the front door is made of.
+// Config configures a Handler.
 type Config struct {
-	// Origins are the hosts, with their port if it is not 443, that pages of this server may come from besides the host they talk to.
+	// Origins are the hosts, with their port unless it is 443, whose pages are accepted in addition
+	// to the request's Host.
 	Origins []string
 	// DistrustLoopback makes requests from this host need a token like any other. Set it if a
 	// reverse proxy may run on the same host.
 	DistrustLoopback bool
-	// PerAddress bounds the sessions that one address has at a time [64]. An IPv6 address stands for its /64.
+	// PerAddress limits the concurrent sessions of one IPv4 address or IPv6 /64 [64].
 	PerAddress int
-	// OffersPerSecond and OfferBurst bound the offers that one address makes, the refused ones included [2, 64]. Neither bound is for
-	// this machine itself: behind a proxy everybody comes from there, and the proxy has to say what one client may do.
+	// OffersPerSecond and OfferBurst limit the offers of one source, including refused ones [2,
+	// 64]. Loopback is exempt from the per-source limits: a reverse proxy on this host must limit
+	// its clients.
 	OffersPerSecond float64
 	OfferBurst      int
 }
@@ -60,7 +62,7 @@ type Handler struct {
 	guests   guests
 }
 
-// New returns the front door of a Service.
+// New returns the WHIP and WHEP frontend of a Service.
 func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 	cfg.defaults()
 	if log == nil {

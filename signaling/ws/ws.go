@@ -25,13 +25,13 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Config is what the front door is made of. The zero value is that of an appliance without other names.
+// Config configures a Handler. The zero value suits an appliance without a reverse proxy.
 type Config struct {
-	// Origins are the hosts, with their port if it is not 443, that pages may come from besides the host they talk to: names under
-	// which a proxy in front of this server is known.
+	// Origins are the hosts, with their port unless it is 443, whose pages are accepted in addition
+	// to the request's Host: the public names of a reverse proxy.
 	Origins []string
-	// Embedders are origins, as browsers write them, whose pages may connect with a token that they have got elsewhere. HTTP calls
-	// they may not make.
+	// Embedders are the origins whose pages may open a WebSocket with a token obtained elsewhere.
+	// They may not call the HTTP API.
 	Embedders []string
 	// DistrustLoopback makes requests from this host need a token like any other. Set it if a
 	// reverse proxy may run on the same host.
@@ -51,7 +51,8 @@ type Handler struct {
 	guesses *guesses
 }
 
-// New returns the front door of a Service. The handlers are through when the Service is closed.
+// New returns the WebSocket frontend of a Service. Its handlers have returned once the Service is
+// closed.
 func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 10 * time.Second

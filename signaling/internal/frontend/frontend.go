@@ -13,7 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// SameOrigin says whether the page that makes the request may. Programs that are no browser send no Origin.
+// SameOrigin reports whether the request's Origin is allowed. Clients other than browsers send
+// none.
 func SameOrigin(r *http.Request, also []string) bool {
 	origin := r.Header.Get("Origin")
 	if origin == "" {
@@ -21,7 +22,7 @@ func SameOrigin(r *http.Request, also []string) bool {
 	}
 	u, err := url.Parse(origin)
 	if err != nil || u.Host == "" || r.TLS != nil && u.Scheme != "https" {
-		return false // "null" among others, and pages that somebody on the way could have changed
+		return false // includes "null", and pages served without TLS
 	}
 	if strings.EqualFold(u.Host, r.Host) {
 		return true
@@ -34,9 +35,9 @@ func SameOrigin(r *http.Request, also []string) bool {
 	return false
 }
 
-// Loopback says whether the request comes from this machine itself. What counts is the peer's real address; a forwarded header
-// only ever takes the privilege away, because then the peer is a proxy. The Host must be a name of this machine or a configured
-// one: a page of another site whose name was bent to 127.0.0.1 must not open meetings.
+// Loopback reports whether the request comes from this host, judged by the peer address. A
+// forwarding header means that the peer is a proxy, and makes the result false. Host must name this
+// host or a configured origin, which prevents DNS rebinding.
 func Loopback(r *http.Request, also []string) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || !peer.Addr().Unmap().IsLoopback() {
@@ -74,7 +75,7 @@ func Bearer(r *http.Request) (string, bool) {
 	return text, strings.EqualFold(scheme, "Bearer") && text != ""
 }
 
-// statuses are the HTTP statuses of error codes; what is not here is a 400.
+// statuses maps error codes to HTTP statuses; all other codes give 400.
 var statuses = map[wire.Code]int{
 	wire.Unauthorized: http.StatusUnauthorized,
 	wire.TokenExpired: http.StatusUnauthorized,
