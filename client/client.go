@@ -123,7 +123,7 @@ type Publication struct {
 	// Muted publishes the track in the muted state.
 	Muted bool
 	// Encrypted declares that the caller encrypts the payload end to end. The client itself does
-	// not encrypt it.
+	// not encrypt it. It excludes Config.E2EE.
 	Encrypted bool
 }
 

@@ -164,6 +164,14 @@ func TestEncryptedFrames(t *testing.T) {
 	}
 }
 
+func TestNoTrackBypassesEncryption(t *testing.T) {
+	t.Parallel()
+	ann := newMeeting(t).join("Ann", encrypted)
+	if _, err := ann.Publish(t.Context(), client.Publication{Source: wire.Microphone, Encrypted: true}); err == nil {
+		t.Error("published a track that the client does not encrypt")
+	}
+}
+
 func TestEncryptedChat(t *testing.T) {
 	t.Parallel()
 	m := newMeeting(t)

@@ -212,7 +212,10 @@ func (m *media) add(p Publication) (*LocalTrack, error) {
 	if err != nil {
 		return nil, err
 	}
-	if e := m.c.encryption; e != nil && !p.Encrypted {
+	if e := m.c.encryption; e != nil {
+		if p.Encrypted { // its payload would leave as it is, whatever the status says
+			return nil, errors.New("client: Publication.Encrypted and Config.E2EE exclude each other")
+		}
 		if t.frames.encryptor = e2ee.NewEncryptor(e.session, p.Source); t.frames.encryptor == nil {
 			return nil, fmt.Errorf("client: source %q cannot be encrypted", p.Source)
 		}
