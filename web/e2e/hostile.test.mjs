@@ -14,7 +14,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'sotto-hostile-'))
 const modeFile = join(scratch, 'mode')
 let server
 let cr
-let people = []
+const people = []
 
 function buildHostileServer() {
   const router = join(root, 'sfu/forward/router.go')
