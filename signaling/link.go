@@ -31,7 +31,7 @@ type Link struct {
 
 	// mu is a leaf: it may be taken with a room's lock held, and nothing is taken or called with it held.
 	mu       sync.Mutex
-	out      [][]byte
+	out      []queuedFrame
 	bytes    int
 	most     int // frames in out before the connection counts as too slow
 	mostSize int // and bytes
@@ -40,6 +40,14 @@ type Link struct {
 	carrier  Carrier
 	carrying chan struct{} // closed by the goroutine that sends when it ends; nil: there is none
 	deadline *time.Timer
+}
+
+// queuedFrame is an encoded frame, or an event whose body stays shared with the other sessions
+// until it is sent. An MLS commit for a large group would otherwise be held once per member.
+type queuedFrame struct {
+	encoded []byte // nil for an event
+	event   wire.Body
+	seq     int64
 }
 
 // Carrier sends frames, or closes the connection as instructed. An error means that nothing more
@@ -148,7 +156,12 @@ func (l *Link) Take() (frames [][]byte, closing *Closing, ok bool) {
 }
 
 func (l *Link) take() (frames [][]byte, closing *Closing, ok bool) {
-	frames = l.out
+	for _, f := range l.out {
+		if f.encoded == nil {
+			f.encoded = f.event.Frame(nil, f.seq)
+		}
+		frames = append(frames, f.encoded)
+	}
 	l.out, l.bytes = nil, 0
 	if len(frames) > 0 {
 		return frames, nil, true
@@ -214,14 +227,16 @@ func (l *Link) unseated() {
 	l.deadline.Reset(l.svc.cfg.JoinTimeout)
 }
 
-// linger queues frames that can wait for others, or for the next stir.
-func (l *Link) linger(frame []byte) {
+// pushEvent queues an event. Unless now is set, it waits for another frame or for the next stir.
+func (l *Link) pushEvent(event wire.Body, seq int64, now bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.queue(frame)
+	if l.queue(queuedFrame{event: event, seq: seq}); now {
+		l.signal()
+	}
 }
 
-// stir has what lingers sent.
+// stir sends the events that wait.
 func (l *Link) stir() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -234,19 +249,19 @@ func (l *Link) stir() {
 func (l *Link) push(frames ...[]byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.queue(frames...)
+	for _, f := range frames {
+		l.queue(queuedFrame{encoded: f})
+	}
 	l.signal()
 }
 
 // queue is called with the lock held.
-func (l *Link) queue(frames ...[]byte) {
+func (l *Link) queue(f queuedFrame) {
 	if l.closing != nil {
 		return
 	}
-	for _, f := range frames {
-		l.out = append(l.out, f)
-		l.bytes += len(f)
-	}
+	l.out = append(l.out, f)
+	l.bytes += len(f.encoded) + f.event.Len()
 	if len(l.out) > l.most || l.bytes > l.mostSize {
 		l.out, l.bytes = nil, 0
 		l.closing = &Closing{wire.CloseSlow, "client reads too slowly"}

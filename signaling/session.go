@@ -442,12 +442,8 @@ func (sess *Session) enqueueEvent(b wire.Body, now bool) {
 		return
 	}
 	seq := sess.events.add(b)
-	switch {
-	case sess.link == nil:
-	case now:
-		sess.link.push(b.Frame(nil, seq))
-	default:
-		sess.link.linger(b.Frame(nil, seq))
+	if sess.link != nil {
+		sess.link.pushEvent(b, seq, now)
 	}
 }
 
