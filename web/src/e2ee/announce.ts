@@ -3,7 +3,7 @@
 
 import { t } from '../i18n';
 import type { Text } from '../i18n';
-import { fragmentOf } from '../route';
+import { fingerprintOfLink, fragmentOf, withFingerprint } from '../route';
 import { rememberPin } from '../settings';
 import type { State } from '../state';
 
@@ -21,7 +21,8 @@ export function encryptionAnnouncer(to: Announcer): (s: State) => void {
     if (screen !== 'meeting' || was === now) return;
     if (now.pin !== (was?.pin ?? '')) {
       rememberPin(room, now.pin);
-      history.replaceState(null, '', location.pathname + location.search + fragmentOf(now.pin));
+      // The fingerprint stays: without it, a guest would trust the identity service that the node names.
+      history.replaceState(null, '', withFingerprint(location.pathname + location.search + fragmentOf(now.pin), fingerprintOfLink(location.hash)));
     }
     if (!was) return;
     const joinedWithout = was.mode === 'starting' && now.policy === 'off' && now.log.length === 0;
