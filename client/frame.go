@@ -57,7 +57,7 @@ type frameReader struct {
 // Video starts with a key frame. A missing packet is waited for up to 500 ms; after a loss,
 // ReadFrame requests a key frame and skips to it. Audio is returned as it arrives.
 func (s *Stream) ReadFrame(ctx context.Context) (Frame, error) {
-	r := &s.frames
+	r := s.frames
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for {
@@ -80,7 +80,7 @@ func (s *Stream) Rejected() int64 { return s.frames.rejected.Load() }
 
 // assembleFrames waits for one packet, or until a missing one is overdue.
 func (s *Stream) assembleFrames(ctx context.Context) error {
-	r := &s.frames
+	r := s.frames
 	var overdue <-chan time.Time
 	if len(s.packets.ch) == 0 { // the missing packet may be queued
 		if deadline := r.assembler.Deadline(); !deadline.IsZero() {
@@ -105,7 +105,7 @@ func (s *Stream) assembleFrames(ctx context.Context) error {
 }
 
 func (s *Stream) acceptFrame(in rtpframe.Frame) (Frame, bool) {
-	r := &s.frames
+	r := s.frames
 	data, origin, encrypted := in.Data, e2ee.Origin{Participant: s.Participant, Source: s.Track.Source}, false
 	if c := s.slot.m.c; c.encryption != nil {
 		if r.decryptor == nil {

@@ -29,7 +29,7 @@ type Stream struct {
 
 	slot    *slot
 	packets *queue[Packet]
-	frames  frameReader
+	frames  *frameReader // a pointer, so that Stream stays comparable
 }
 
 // Packet is one RTP packet of a Stream. Its SSRC, sequence number and timestamp belong to the slot,
@@ -109,7 +109,7 @@ func (s *slot) bind(to wire.Slot) {
 	if !ok {
 		track.ID = to.Track
 	}
-	s.stream = &Stream{Track: track, Participant: to.Participant, MID: s.mid, slot: s, packets: newQueue[Packet](queuedPackets)}
+	s.stream = &Stream{Track: track, Participant: to.Participant, MID: s.mid, slot: s, packets: newQueue[Packet](queuedPackets), frames: &frameReader{}}
 	for _, p := range s.early {
 		if time.Since(p.Arrived) < earlyAge {
 			s.stream.packets.put(p)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestReorderingAndLoss(t *testing.T) {
-	packetizer, start := NewPacketizer(&codecs.VP8Payloader{}, 90000), time.Now()
+	packetizer, start := NewPacketizer(&codecs.VP8Payloader{}, 90000, 0), time.Now()
 	var packets []*rtp.Packet
 	for i := range 4 { // two packets each
 		data := bytes.Repeat([]byte{byte(i)}, 2000)
