@@ -14,6 +14,7 @@ apt_packages=(
   chromium-headless-shell # the same engine without browser UI, at a fraction of the CPU time per page
   firefox-esr             # second browser engine
   fonts-noto-cjk          # Japanese text in screenshots
+  fonts-noto-color-emoji # reactions in screenshots
   iproute2 iptables       # network namespaces, veth, firewalls
   tshark                  # packet captures
   clang-19 llvm-19        # eBPF programs (make generate)
