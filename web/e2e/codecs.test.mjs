@@ -1,7 +1,7 @@
 // Each codec once: what one browser publishes with it, the other decodes. H264 is between Chromium only: Firefox brings none here.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, link, Server, until } from './lab.mjs'
+import { chromium, firefox, link, sameSecurityCode, Server, until } from './lab.mjs'
 
 const server = new Server()
 let cr
@@ -36,6 +36,7 @@ for (const [codec, withFirefox] of [['vp8', true], ['vp9', true], ['av1', true],
       })
       assert.equal(got.codec, codec)
     }
+    await sameSecurityCode([ann, bob])
     await bob.close()
     await ann.close()
   })

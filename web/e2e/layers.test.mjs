@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, firefox, link, pausesOf, pauseWithin, pictures, Server, until } from './lab.mjs'
+import { chromium, firefox, link, pausesOf, pauseWithin, pictures, sameSecurityCode, Server, until } from './lab.mjs'
 import { selected } from './suites.mjs'
 
 const server = new Server()
@@ -114,6 +114,7 @@ test('a pinned tile gets the highest layer', { timeout: 240_000 }, async () => {
   }
   await until('Ann comes smaller again', async () => (await width('Ann')) < 960)
   await until('and encodes less', async () => (await sends(ann)) !== 'fhq')
+  await sameSecurityCode([ann, ben, cleo])
 })
 
 test('a page in the background gets no pictures, and all of them when it is back', { timeout: 240_000 }, async () => {

@@ -234,6 +234,11 @@ test('a narrow screen, in Japanese', { skip: unless('browsers'), timeout: 90_000
   await phone.close()
 })
 
+test('the meeting is still end-to-end encrypted, and nothing so far raised an alarm', { timeout: 90_000 }, async () => {
+  await sameSecurityCode(everybody())
+  for (const p of everybody()) assert.deepEqual((await p.encryption()).alarms, [], p.name)
+})
+
 test('the host removes a participant', { timeout: 60_000 }, async () => {
   await ann.do((id) => window.sotto.remove(id), (await ben.state()).me)
   await until('Ben is told', async () => (await ben.state()).over === 'removed')

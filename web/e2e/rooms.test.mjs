@@ -2,7 +2,7 @@
 // keeps camera, microphone and connection.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { chromium, link, Server, until } from './lab.mjs'
+import { chromium, link, sameSecurityCode, Server, until } from './lab.mjs'
 
 const server = new Server()
 let cr
@@ -63,6 +63,7 @@ test('people go to a breakout room and come back with their devices on (C10)', {
   await until('Ben is alone', async () => (await look(ben)).people === 1)
   await ann.do(() => window.sotto.move(window.sotto.state.breakouts.rooms[0].id))
   await ben.seesAndHears([ann])
+  await sameSecurityCode([ann, ben])
   await ann.do(() => window.sotto.closeBreakouts())
   for (const p of [ann, ben]) await until(`${p.name} is back`, async () => (await look(p)).breakout === '')
   await ben.seesAndHears([ann])
