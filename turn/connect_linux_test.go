@@ -1,8 +1,11 @@
 package turn_test
 
 import (
+	"bytes"
+	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"testing"
 
 	"github.com/pion/stun/v4"
@@ -38,7 +41,8 @@ func TestConnectNeedsTCPAllocation(t *testing.T) {
 
 // A Connect to a silent peer delays only its own control connection, and ends with its allocation.
 func TestPendingConnectBlocksNoListener(t *testing.T) {
-	s, to := serve(t, nil), peer(netlab.Blackhole(t))
+	silent := netlab.Blackhole(t)
+	s, to := serve(t, nil), peer(silent)
 	pending := dialTCP(t, s.tcp)
 	if _, code := pending.ask(stun.MethodAllocate, wantTCP); code != 0 {
 		t.Fatalf("allocate: %d", code)
@@ -47,6 +51,10 @@ func TestPendingConnectBlocksNoListener(t *testing.T) {
 	request := build(t, stun.MethodConnect, to, stun.NewUsername(name), pending.realm, pending.nonce, pending.key)
 	answered := make(chan *stun.Message, 1)
 	go func() { answered <- pending.raw(request, patience/2) }() // shorter than the dial timeout
+	until(t, "dialing the peer", func() bool {
+		sockets, err := os.ReadFile("/proc/net/tcp")
+		return err == nil && bytes.Contains(sockets, fmt.Appendf(nil, ":%04X 02 ", silent.Port())) // remote port, SYN_SENT
+	})
 
 	dial(t, s.udp, name).allocate()
 	dialTCP(t, s.tcp).allocate()
