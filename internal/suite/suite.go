@@ -25,6 +25,7 @@ type Name string
 // constant is its identifier in lower case.
 const (
 	Appliance Name = "appliance" // the binary: commands, configuration, restarts, backups
+	Cluster   Name = "cluster"   // several nodes: failover, partitions, drain, upgrade, cascade
 	Keys      Name = "keys"      // key service, secure channel, accounts
 	Media     Name = "media"     // SFU, Go client, recording
 	Signaling Name = "signaling" // meetings, WebSocket, WHIP
