@@ -1,0 +1,7 @@
+//go:build !linux
+
+package link
+
+import "time"
+
+func setUserTimeout(*Conn, time.Duration) {}
