@@ -25,11 +25,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/report"
 	"github.com/sotto-edge/sotto/bench/internal/target"
 	"github.com/sotto-edge/sotto/bench/sfu"
 	"github.com/sotto-edge/sotto/bench/turn"
+	"github.com/sotto-edge/sotto/internal/netns"
 )
 
 // servers are compared in this order.

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/proc"
+	"github.com/sotto-edge/sotto/internal/netns"
 )
 
 // Times of a run.

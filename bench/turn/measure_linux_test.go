@@ -13,8 +13,8 @@ import (
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
+	"github.com/sotto-edge/sotto/internal/netns"
 	"github.com/sotto-edge/sotto/internal/suite"
 )
 

@@ -10,67 +10,42 @@ package netlab
 
 import (
 	"errors"
-	"os/exec"
-	"runtime"
-	"strconv"
-	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/sotto-edge/sotto/internal/ethtool"
+	"github.com/sotto-edge/sotto/internal/netns"
 )
 
 // Namespace is a network of its own.
 type Namespace struct {
-	t    testing.TB
-	work chan func()
-	tid  int
+	t       testing.TB
+	machine *netns.Machine
 }
 
 // New makes a namespace with a loopback device.
 func New(t testing.TB) *Namespace {
 	t.Helper()
-	n := &Namespace{t: t, work: make(chan func())}
-	made, gone := make(chan error), make(chan struct{})
-	go func() {
-		defer close(gone)
-		runtime.LockOSThread() // for good: the thread ends with the goroutine
-		n.tid = unix.Gettid()
-		made <- unix.Unshare(unix.CLONE_NEWNET)
-		for f := range n.work {
-			f()
-		}
-	}()
-	if err := <-made; err != nil {
-		close(n.work)
-		if errors.Is(err, unix.EPERM) {
-			t.Skip("needs CAP_SYS_ADMIN for network namespaces")
-		}
+	machine, err := netns.NewMachine()
+	if errors.Is(err, unix.EPERM) {
+		t.Skip("needs CAP_SYS_ADMIN for network namespaces")
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { close(n.work); <-gone })
-	n.IP("link set lo up")
-	return n
+	t.Cleanup(machine.Close)
+	return &Namespace{t: t, machine: machine}
 }
 
 // Do runs f inside and waits for it. Sockets opened and processes started by f are inside for good.
-func (n *Namespace) Do(f func()) {
-	done := make(chan struct{})
-	n.work <- func() { defer close(done); f() }
-	<-done
-}
+func (n *Namespace) Do(f func()) { n.machine.Do(f) }
 
 // IP runs ip (iproute2) inside.
 func (n *Namespace) IP(args string) {
 	n.t.Helper()
-	n.Do(func() {
-		if out, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); err != nil {
-			n.t.Errorf("ip %s: %v: %s", args, err, out)
-		}
-	})
-	if n.t.Failed() {
-		n.t.FailNow()
+	if err := n.machine.IP(args); err != nil {
+		n.t.Fatal(err)
 	}
 }
 
@@ -81,28 +56,22 @@ type End struct {
 	Addresses []string
 }
 
+func (e End) toNetns() netns.End {
+	return netns.End{Machine: e.machine, Device: e.Device, Addresses: e.Addresses}
+}
+
 // Join draws a line (a veth pair). Senders fill in checksums, as they are on a wire.
 func Join(a, b End) {
 	a.t.Helper()
-	a.IP("link add " + a.Device + " type veth peer name " + b.Device + " netns " + strconv.Itoa(b.tid))
-	for _, end := range []End{a, b} {
-		for _, addr := range end.Addresses {
-			if strings.Contains(addr, ":") {
-				addr += " nodad" // usable at once
-			}
-			end.IP("addr add " + addr + " dev " + end.Device)
-		}
-		end.IP("link set " + end.Device + " up")
-		end.Set(end.Device, ethtool.Checksums, false)
+	if err := netns.Join(a.toNetns(), b.toNetns(), true); err != nil {
+		a.t.Fatal(err)
 	}
 }
 
 // Set turns a feature of a device on or off.
 func (n *Namespace) Set(device string, f ethtool.Feature, on bool) {
 	n.t.Helper()
-	n.Do(func() {
-		if err := ethtool.Set(device, f, on); err != nil {
-			n.t.Error(err)
-		}
-	})
+	if err := n.machine.Set(device, f, on); err != nil {
+		n.t.Error(err)
+	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/bench/internal/child"
-	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
+	"github.com/sotto-edge/sotto/internal/netns"
 )
 
 // janusFolders is where the package of Debian puts the plugins; elsewhere it is beside the program.

@@ -16,9 +16,9 @@ import (
 	"github.com/pion/dtls/v3"
 	"github.com/pion/rtp"
 
-	"github.com/sotto-edge/sotto/bench/internal/netns"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/netns"
 )
 
 // Names of the servers.

@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/pgserver"
 )
 
 var shared struct {
@@ -86,7 +87,7 @@ func (e Engine) Abandoned(t testing.TB, database string) {
 		return // nothing runs but in the process
 	}
 	_, name, _ := strings.Cut(database, "dbname=")
-	ended, err := Shared(t).Query(t.Context(), "postgres", fmt.Sprintf("SELECT coalesce(bool_and(pg_terminate_backend(pid, %d)), true) FROM pg_stat_activity WHERE datname = '%s'", hangs.Milliseconds(), name))
+	ended, err := Shared(t).Query(t.Context(), "postgres", fmt.Sprintf("SELECT coalesce(bool_and(pg_terminate_backend(pid, %d)), true) FROM pg_stat_activity WHERE datname = '%s'", pgserver.Timeout.Milliseconds(), name))
 	if err != nil || ended != "t" {
 		t.Fatalf("what a killed process has begun does not end: %q, %v", ended, err)
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/ethtool"
 )
 
-// Machine is a namespace that plays a machine of its own within a bench. It lasts until Close, or as long as a process in it runs.
+// Machine is a network namespace that stands for one host. It lasts until Close, or as long as a
+// process in it runs.
 type Machine struct {
 	work chan func()
 	gone chan struct{}
@@ -35,7 +36,7 @@ func NewMachine() (*Machine, error) {
 	}()
 	if err := <-made; err != nil {
 		m.Close()
-		return nil, fmt.Errorf("bench: a network namespace: %w", err)
+		return nil, fmt.Errorf("netns: a network namespace: %w", err)
 	}
 	if err := m.IP("link set lo up"); err != nil {
 		m.Close()
@@ -49,6 +50,9 @@ func (m *Machine) Close() {
 	close(m.work)
 	<-m.gone
 }
+
+// TID returns the ID of a thread in the namespace, which ip and nsenter accept as a process ID.
+func (m *Machine) TID() int { return m.tid }
 
 // Do runs f inside and waits for it. Sockets that f opens and processes that it starts are inside for good.
 func (m *Machine) Do(f func()) {
@@ -64,7 +68,7 @@ func (m *Machine) Do(f func()) {
 func (m *Machine) IP(args string) (err error) {
 	m.Do(func() {
 		if out, e := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); e != nil {
-			err = fmt.Errorf("bench: ip %s: %w: %s", args, e, out)
+			err = fmt.Errorf("netns: ip %s: %w: %s", args, e, out)
 		}
 	})
 	return err
@@ -100,7 +104,7 @@ func Join(a, b End, plain bool) error {
 func (m *Machine) Set(device string, f ethtool.Feature, on bool) (err error) {
 	m.Do(func() { err = ethtool.Set(device, f, on) })
 	if err != nil {
-		return fmt.Errorf("bench: %w", err)
+		return fmt.Errorf("netns: %w", err)
 	}
 	return nil
 }

@@ -29,19 +29,19 @@ const device = "bench0"
 // mark tells the program that it is inside.
 const mark = "SOTTO_BENCH_NAMESPACE"
 
-// Inside says whether this process is in a namespace that Run has made.
+// Inside says whether this process is in a namespace that Enter has made.
 func Inside() bool { return os.Getenv(mark) != "" }
 
-// Possible says why Run would fail; nil: it would not.
+// Possible returns the reason why Enter would fail, or nil.
 func Possible() error {
 	if Inside() {
 		return nil
 	}
 	if os.Geteuid() != 0 {
-		return errors.New("bench: a network namespace needs root")
+		return errors.New("netns: a network namespace needs root")
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
-		return fmt.Errorf("bench: a network namespace needs ip (apt-get install iproute2): %w", err)
+		return fmt.Errorf("netns: a network namespace needs ip (apt-get install iproute2): %w", err)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func again() error {
 	defer runtime.UnlockOSThread()
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("bench: find this program: %w", err)
+		return fmt.Errorf("netns: find this program: %w", err)
 	}
 	c := exec.Command(self, os.Args[1:]...)
 	c.Stdin, c.Stdout, c.Stderr = os.Stdin, os.Stdout, os.Stderr
@@ -74,7 +74,7 @@ func again() error {
 	signal.Notify(signals, os.Interrupt)
 	defer signal.Stop(signals)
 	if err := c.Run(); err != nil {
-		return fmt.Errorf("bench: in a network namespace: %w", err)
+		return fmt.Errorf("netns: in a network namespace: %w", err)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func setUp() error {
 		{"link", "set", device, "up"},
 	} {
 		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
-			return fmt.Errorf("bench: ip %v: %w: %s", args, err, out)
+			return fmt.Errorf("netns: ip %v: %w: %s", args, err, out)
 		}
 	}
 	return nil
