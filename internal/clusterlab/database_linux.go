@@ -71,7 +71,7 @@ func (d *Database) Query(ctx context.Context, statement string) (string, error) 
 
 // Start starts the server again after Stop.
 func (d *Database) Start() error {
-	return d.server.Start("listen_addresses="+d.addr.Addr().String(), "max_connections=300", "fsync=off")
+	return d.server.Start("listen_addresses="+d.addr.Addr().String(), "max_connections=300")
 }
 
 // Stop shuts the server down, so that connections are closed and refused.
