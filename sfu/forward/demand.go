@@ -12,6 +12,7 @@ func (t *Track) Demand() int { return t.demand }
 
 // review looks which layers are of use. What is wanted is asked for at once, and what is not any more is stopped after a while.
 func (t *Track) review(now int64) {
+	t.updatePull()
 	if t.kind != rtp.KindVideo || len(t.layers) == 1 {
 		return
 	}

@@ -20,6 +20,10 @@ type Mirror struct {
 	track    *Track // here
 	closed   bool   // here
 	demand   int    // the publisher's shard's: what is of use there
+
+	// Between nodes, each side has a Mirror of its own, and one of these replaces the links.
+	feed *feed // on the publisher's node
+	pull *Pull // on the other
 }
 
 // NewMirror makes the mirror of origin on here. It touches neither shard, so that whoever brings the two together can call it; down is
@@ -60,6 +64,7 @@ func (m *Mirror) Close(now int64) {
 func (t *Track) AddMirror(m *Mirror) {
 	t.mirrors = append(t.mirrors, m)
 	m.demand = len(t.layers) - 1
+	t.updatePull()
 	for _, l := range t.layers {
 		m.report(l) // for lip sync from the first picture
 	}
@@ -73,6 +78,13 @@ func (t *Track) RemoveMirror(m *Mirror, now int64) {
 	}
 }
 
+// updatePull makes a remote track's Pull follow a change of its legs, mirrors or tap.
+func (t *Track) updatePull() {
+	if m := t.peer.mirror; m != nil && m.pull != nil {
+		m.pull.trunks.wake()
+	}
+}
+
 // watched says whether anybody shows the track, or records it.
 func (t *Track) watched() bool { return len(t.legs) > 0 || len(t.mirrors) > 0 || t.tap != nil }
 
@@ -80,6 +92,10 @@ func (t *Track) watched() bool { return len(t.legs) > 0 || len(t.mirrors) > 0 ||
 
 // packet sends a packet of l down. late says that it came by retransmission.
 func (m *Mirror) packet(l *Layer, b []byte, ext int64, late bool) {
+	if m.feed != nil {
+		m.feed.sendPacket(l, b, ext, late)
+		return
+	}
 	p := m.down.parcel(parcelPacket, m)
 	if p == nil {
 		return
@@ -98,7 +114,9 @@ func (m *Mirror) report(l *Layer) {
 	if !l.bound || !rc.HasReport || !l.peer.clock.known {
 		return
 	}
-	if p := m.down.parcel(parcelReport, m); p != nil {
+	if m.feed != nil {
+		m.feed.sendReport(l)
+	} else if p := m.down.parcel(parcelReport, m); p != nil {
 		p.layer, p.ssrc, p.ntp, p.rtp, p.ext = uint8(l.index), l.ssrc, rc.SenderNTP+l.peer.clock.offset, rc.SenderRTP, rc.SenderAt
 		m.down.ring.Push()
 		m.down.Counters.Messages++
@@ -107,7 +125,9 @@ func (m *Mirror) report(l *Layer) {
 
 // stopped says that the publisher pauses l.
 func (m *Mirror) stopped(l *Layer) {
-	if p := m.down.parcel(parcelStopped, m); p != nil {
+	if m.feed != nil {
+		m.feed.sendStopped(l)
+	} else if p := m.down.parcel(parcelStopped, m); p != nil {
 		p.layer, p.ssrc = uint8(l.index), l.ssrc
 		m.down.ring.Push()
 		m.down.Counters.Messages++
@@ -128,7 +148,12 @@ func (m *Mirror) asked(p *parcel, now int64) {
 		m.origin.review(now)
 		return
 	}
-	it := rtcp.NewIterator(p.data[:p.size])
+	m.handleFeedback(p.data[:p.size], now)
+}
+
+// handleFeedback serves the PLIs and NACKs of the mirror.
+func (m *Mirror) handleFeedback(compound []byte, now int64) {
+	it := rtcp.NewIterator(compound)
 	for it.Next() {
 		l := m.origin.layerOf(it.MediaSSRC())
 		if l == nil {
@@ -218,6 +243,10 @@ func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now int64) {
 
 // send sends RTCP about a layer up; false if there is no room now.
 func (m *Mirror) send(compound []byte) bool {
+	if m.pull != nil {
+		m.pull.sendPull(0, 0, compound)
+		return true
+	}
 	p := m.up.parcel(parcelRequest, m)
 	if p == nil {
 		return false
@@ -230,7 +259,9 @@ func (m *Mirror) send(compound []byte) bool {
 
 // requestKey asks for a key frame of whatever the publisher sends.
 func (m *Mirror) requestKey() {
-	if p := m.up.parcel(parcelKey, m); p != nil {
+	if m.pull != nil {
+		m.pull.sendPull(flagKeyFrame, 0, nil)
+	} else if p := m.up.parcel(parcelKey, m); p != nil {
 		m.up.ring.Push()
 		m.up.Counters.Messages++
 	}
@@ -238,6 +269,9 @@ func (m *Mirror) requestKey() {
 
 // want says which layers are of use here; false if there is no room now.
 func (m *Mirror) want(top int) bool {
+	if m.pull != nil {
+		return true // it sends the track's demand with its next tick, which review has made due
+	}
 	p := m.up.parcel(parcelDemand, m)
 	if p == nil {
 		return false

@@ -126,6 +126,7 @@ type Router struct {
 	fan    fan
 	timers timers
 	layerN uint32
+	trunks Trunks
 
 	scratch    []byte // RTCP is built here
 	dependency []byte // and a dependency descriptor here
@@ -153,7 +154,7 @@ func New(cfg Config) *Router {
 	if cfg.MaxHistory == 0 {
 		cfg.MaxHistory = 1024
 	}
-	return &Router{
+	r := &Router{
 		obs:        cfg.Observer,
 		pool:       cfg.Pool,
 		maxHistory: cfg.MaxHistory,
@@ -163,6 +164,8 @@ func New(cfg Config) *Router {
 		scratch:    make([]byte, 0, 2048),
 		seqs:       make([]uint16, 0, 256),
 	}
+	r.trunks.init(r)
+	return r
 }
 
 // RTP takes one authenticated packet. The buffer is borrowed: what is kept is retained.
@@ -300,18 +303,17 @@ func (r *Router) State(s *transport.Session, st transport.State, now int64) {
 }
 
 // NextDeadline returns the time of the next Tick that has something to do, or math.MaxInt64.
-func (r *Router) NextDeadline() int64 { return min(r.timers.next(), r.fan.heldTo) }
+func (r *Router) NextDeadline() int64 { return min(r.timers.next(), r.fan.heldTo, r.trunks.tickAt) }
 
 // Tick does what is due: feedback, reports, requests for what is missing.
 func (r *Router) Tick(now int64) {
 	if r.fan.heldTo <= now {
 		r.Flush(now)
 	}
-	for {
-		p := r.timers.due(now)
-		if p == nil {
-			return
-		}
+	for p := r.timers.due(now); p != nil; p = r.timers.due(now) {
 		r.timers.set(p, p.tick(now))
+	}
+	if r.trunks.tickAt <= now {
+		r.trunks.tick(now)
 	}
 }

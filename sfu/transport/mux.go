@@ -39,7 +39,8 @@ type Mux struct {
 	timers    timers
 	lingering []linger
 
-	unsettled int // sessions
+	unsettled int    // sessions
+	trunked   uint64 // datagrams from other nodes
 
 	now      int64
 	ufrags   *ufragCodec
@@ -118,7 +119,7 @@ func (m *Mux) Len() int { return len(m.sessions) }
 func (m *Mux) Unsettled() bool { return m.unsettled > 0 }
 
 // Media returns how many packets of media have come in.
-func (m *Mux) Media() uint64 { return m.counters.RTPIn }
+func (m *Mux) Media() uint64 { return m.counters.RTPIn + m.trunked }
 
 // Receive takes one batch of datagrams, which it may change in place.
 func (m *Mux) Receive(batch []udp.Datagram, now int64) {
@@ -139,9 +140,18 @@ func (m *Mux) Receive(batch []udp.Datagram, now int64) {
 				m.counters.ChannelData++
 			}
 		default:
-			m.counters.Unknown++
+			if h, ok := m.handler.(trunkHandler); ok && h.ReceiveTrunk(d, now) {
+				m.trunked++
+			} else {
+				m.counters.Unknown++
+			}
 		}
 	}
+}
+
+// trunkHandler is a Handler that also receives the datagrams of other nodes.
+type trunkHandler interface {
+	ReceiveTrunk(d *udp.Datagram, now int64) bool
 }
 
 // relayed hands what is TURN to the relay on the same port, if there is one. What comes by another way has been through it.

@@ -1,0 +1,213 @@
+package forward
+
+import (
+	"encoding/binary"
+	"math"
+	"net/netip"
+	"slices"
+
+	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/sfu/trunk"
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// Timers of the trunk protocol. A pull is soft state: the pulling node repeats it, and the
+// publisher's node forgets one that is not repeated. Any loss therefore heals by itself.
+const (
+	trunkTick    = 100 * millisecond
+	pullRefresh  = second
+	pullRetry    = 200 * millisecond // while a pull is not acknowledged
+	feedLifetime = 5 * second
+)
+
+// The messages of a trunk. Each starts with its type (1 byte) and the ID of a pull (8 bytes).
+const (
+	// To the publisher's node.
+	messagePull    = iota + 1 // track name (8), flags, highest layer, send time (8), optional RTCP
+	messageRelease            //
+	// From the publisher's node.
+	messageAck     // send time of the pull (8), NTP time (8), whether the track exists, layers seen
+	messagePacket  // layer, whether it is late, extended sequence number (8), 3 extension IDs, RTP
+	messageReport  // layer, SSRC (4), NTP time (8), RTP timestamp (4)
+	messageStopped // layer
+)
+
+// The flags of messagePull.
+const (
+	flagSpeechOnly = 1 << iota
+	flagKeyFrame
+)
+
+// Trunks exchanges the tracks of one shard with other nodes (docs/design/cascade.md). It sends
+// the tracks given to Offer to the nodes that pull them, and receives those of NewPull. It is
+// used by package sfu.
+type Trunks struct {
+	router *Router
+	port   *trunk.Port // nil: the node is not in a cluster
+	shard  uint16
+	links  []*Link // to the other shards, by index
+
+	offered map[uint64]*Track  // by name
+	feeds   map[uint64]*feed   // by pull ID
+	pulls   map[uint64]*Pull   // by ID
+	sources map[string]*source // by node
+
+	tickAt int64
+	head   [32]byte // a message's fixed fields are built here
+}
+
+// source is a node from which tracks are pulled.
+type source struct {
+	session      *trunk.Session // nil: no key yet
+	addr         netip.AddrPort
+	clock        clock // relates the node's clock to this one
+	waitingSince int64 // time of the first pull since the last acknowledgment; 0: none
+	pulledAt     int64
+}
+
+// Trunks returns the shard's side of the cascade. It may be called from any goroutine.
+func (r *Router) Trunks() *Trunks { return &r.trunks }
+
+func (x *Trunks) init(r *Router) {
+	*x = Trunks{
+		router: r, tickAt: math.MaxInt64, offered: make(map[uint64]*Track), feeds: make(map[uint64]*feed),
+		pulls: make(map[uint64]*Pull), sources: make(map[string]*source),
+	}
+}
+
+// Enable lets the shard send and receive trunk datagrams. links leads to the node's other shards.
+func (x *Trunks) Enable(shard int, out trunk.Output, links []*Link) {
+	x.shard, x.links, x.port = uint16(shard), links, trunk.NewPort(uint16(shard), out)
+}
+
+// AddKey accepts datagrams with a key. If node is not empty, tracks are pulled from that node with
+// this key and at addr from now on. It reports false if the key's ID is in use.
+func (x *Trunks) AddKey(k trunk.Key, node string, addr netip.AddrPort) bool {
+	s := x.port.AddKey(k)
+	if s != nil && node != "" {
+		from := x.sourceOf(node)
+		from.session, from.addr, from.waitingSince = s, addr, 0
+		x.wake()
+	}
+	return s != nil
+}
+
+// RemoveKey is the reverse of AddKey.
+func (x *Trunks) RemoveKey(id uint32) { x.port.RemoveKey(id) }
+
+func (x *Trunks) sourceOf(node string) *source {
+	if x.sources[node] == nil {
+		x.sources[node] = &source{}
+	}
+	return x.sources[node]
+}
+
+// Unanswered returns for how many nanoseconds node has left current pulls unanswered.
+func (x *Trunks) Unanswered(node string, now int64) int64 {
+	s := x.sources[node]
+	if s == nil || s.waitingSince == 0 || now-s.pulledAt > pullRefresh {
+		return 0
+	}
+	return now - s.waitingSince
+}
+
+// Stats returns the shard's trunk metrics.
+func (x *Trunks) Stats() trunk.Stats {
+	st := x.port.Stats
+	st.TracksSent = uint64(len(x.feeds))
+	for _, p := range x.pulls {
+		if p.mode != pullNothing {
+			st.TracksReceived++
+		}
+	}
+	return st
+}
+
+// Offer lets other nodes pull t under a name until t is closed. If t had another name, the pulls of
+// that name end at once.
+func (x *Trunks) Offer(t *Track, name uint64, now int64) {
+	if x.offered[name] == t {
+		return
+	}
+	for old, other := range x.offered {
+		if other == t {
+			delete(x.offered, old)
+		}
+	}
+	x.offered[name] = t
+	x.expireFeeds(now)
+	x.wake()
+}
+
+// wake makes the next tick due at once.
+func (x *Trunks) wake() { x.tickAt = 0 }
+
+func (x *Trunks) tick(now int64) {
+	for name, t := range x.offered {
+		if !slices.Contains(t.peer.tracks, t) {
+			delete(x.offered, name)
+		}
+	}
+	x.expireFeeds(now)
+	for _, p := range x.pulls {
+		p.tick(now)
+	}
+	x.tickAt = math.MaxInt64
+	if len(x.offered)+len(x.pulls) > 0 {
+		x.tickAt = now + trunkTick - now%trunkTick
+	}
+}
+
+func (x *Trunks) expireFeeds(now int64) {
+	for _, f := range x.feeds {
+		if now >= f.expiresAt || x.offered[f.name] != f.mirror.origin {
+			f.close(now)
+		}
+	}
+}
+
+// begin starts a message in the shared buffer.
+func (x *Trunks) begin(message byte, pull uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(x.head[:0], message), pull)
+}
+
+// ReceiveTrunk handles a datagram that is not STUN, DTLS, TURN or RTP, and reports whether it
+// belongs to a trunk. transport.Mux calls it.
+func (r *Router) ReceiveTrunk(d *udp.Datagram, now int64) bool {
+	x := &r.trunks
+	shard, ok := trunk.Destination(d.Data)
+	if !ok || x.port == nil || d.Path.Way != udp.Wire {
+		return false
+	}
+	if int(shard) < len(x.links) && x.links[shard] != nil {
+		x.links[shard].Forward(d)
+		return true
+	}
+	if message, from := x.port.Open(d); message != nil && !x.handleMessage(message, from, now) {
+		x.port.Stats.Malformed++
+	}
+	return true
+}
+
+// handleMessage reports whether an authenticated message was well-formed. It ignores unknown types
+// and trailing fields, which a later version may add.
+func (x *Trunks) handleMessage(message []byte, from trunk.Route, now int64) bool {
+	r := plain.Read(message)
+	kind, id := r.Uint8(), r.Uint64()
+	if !r.OK() {
+		return false
+	}
+	switch kind {
+	case messagePull:
+		x.handlePull(id, &r, from, now)
+	case messageRelease:
+		if f := x.feeds[id]; f != nil {
+			f.close(now)
+		}
+	default:
+		if p := x.pulls[id]; p != nil && p.mode != pullNothing {
+			p.handleMessage(kind, &r, now)
+		}
+	}
+	return r.OK()
+}
