@@ -305,6 +305,7 @@ func TestTrunkFeedsMirrorsAndTaps(t *testing.T) {
 	shards := &pair{t: t, a: n.edge, b: newRig(t), down: forward.NewLink(64), up: forward.NewLink(64)}
 	viewer := shards.b.join(3, unreporting)
 	viewer.slot(1, rtp.KindVideo, vp8).Bind(shards.mirror(remote).Track(), shards.b.now)
+	shards.carry()
 	n.run(20 * ms)
 	n.push(src, key("begin"))
 	shards.carry()
