@@ -62,7 +62,7 @@ const maxAttestationSize = 3000
 // the member is a guest, it requests the signing keys from the identity service, so the result is
 // as trustworthy as service.Roots. The caller needs no account.
 func (e *Encryption) VerifyMember(ctx context.Context, service *identity.Sealed, participant string) (VerifiedIdentity, error) {
-	claim, err := e.session.IdentityClaim(participant)
+	claim, err := e.c.session().encryption.group.IdentityClaim(participant)
 	if err != nil {
 		return VerifiedIdentity{}, err
 	}

@@ -13,8 +13,8 @@
 //   - Close returns only after every goroutine has exited.
 //
 // The package does not encode or decode media: it takes and delivers RTP packets or encoded frames.
-// With [Config.E2EE] it encrypts frames, chat and captions end to end; see [EncryptionOf]. It does
-// not rejoin when the session is lost; [Client.Done] and [Client.Err] report that.
+// With [Config.E2EE] it encrypts frames, chat and captions end to end; see [EncryptionOf]. With
+// [Config.Rejoin] it replaces a lost session; otherwise [Client.Done] and [Client.Err] report the loss.
 package client
 
 import (
@@ -24,11 +24,9 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/pion/dtls/v3"
@@ -72,10 +70,17 @@ type Config struct {
 	Knock bool
 	// Pass is a rejoin token from Client.Pass of an earlier session. It bypasses the lobby.
 	Pass string
+	// Rejoin makes the client join again, for up to five minutes, if its session cannot be resumed,
+	// its peer connection fails, its data channels are lost in a takeover, or the server restarts.
+	// It keeps its local tracks, data channels, subscriptions, views, name, role and encryption
+	// level. The participant ID and the IDs of local tracks change, and remote tracks arrive as new
+	// Streams. Requests that were unanswered fail, and later ones wait for the new session. A Token
+	// is used again, so it must still be valid. See the events *Rejoining and *Rejoined.
+	Rejoin bool
 	// TLS configures the HTTPS and WebSocket connections. If nil, the system roots are trusted.
 	TLS *tls.Config
-	// Dial opens the HTTPS and WebSocket connections, for example to count their traffic. If nil, a
-	// net.Dialer is used.
+	// Dial opens the HTTPS and WebSocket connections, for example to count their traffic. If nil, the
+	// client tries all addresses of the server's name and uses the first that answers.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Publish lists the tracks to publish on joining, so that the first offer includes them.
 	// Client.Local returns the tracks.
@@ -127,147 +132,117 @@ type Publication struct {
 	Encrypted bool
 }
 
-// Client is one participant's session in a meeting. It is safe for concurrent use.
+// Client is one participant in a meeting. It is safe for concurrent use.
 type Client struct {
-	cfg   Config
-	log   *slog.Logger
-	http  *http.Client
-	base  *url.URL
-	link  *link
-	media *media
-	room  *roster
-
-	encryption *Encryption // nil without Config.E2EE
-
-	events  *queue[Event]
-	streams *queue[*Stream]
-	data    chan DataMessage
+	*shared
+	current atomic.Pointer[session] // the latest session that was admitted
 
 	cancel  context.CancelFunc
-	work    sync.WaitGroup // everything below run
+	leaving atomic.Bool // Leave or Close was called
 	done    chan struct{}
-	closing atomic.Bool
-
-	wantsData atomic.Bool // WantData has asked
-	err       error       // before done is closed: run's; after it: anybody's to read
+	err     error // valid once done is closed
 }
 
 // Join joins a meeting and starts connecting media. It returns once the server has admitted the
 // participant; use Connected to wait for the media connection.
+//
+// An overloaded server refuses with a *wire.Error whose RetryAfterMs says when to call Join again.
+// Join itself waits out delays below one second, which occur while a meeting changes nodes.
 func Join(ctx context.Context, cfg Config) (*Client, error) {
 	base, err := url.Parse(cfg.URL)
 	if err != nil || base.Scheme != "https" || base.Host == "" {
 		return nil, fmt.Errorf("client: %q is not an https URL", cfg.URL)
 	}
-	c := &Client{
-		cfg: cfg, log: cfg.Logger, base: &url.URL{Scheme: base.Scheme, Host: base.Host}, done: make(chan struct{}),
-		http:   &http.Client{Transport: &http.Transport{TLSClientConfig: cfg.TLS, DialContext: cfg.Dial}},
-		events: newQueue[Event](queuedEvents), streams: newQueue[*Stream](queuedStreams),
-		data: make(chan DataMessage, queuedData),
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	if c.log == nil {
-		c.log = slog.New(slog.DiscardHandler)
-	}
-	if c.encryption, err = newEncryption(c, base.Fragment); err != nil {
+	plan := joinPlan{cfg: cfg}
+	if plan.pin, err = requiredPin(cfg.E2EE, base.Fragment); err != nil {
 		return nil, err
 	}
-	if err := c.join(ctx); err != nil {
-		c.http.CloseIdleConnections()
-		return nil, err
+	for _, p := range cfg.Publish {
+		t, err := newLocalTrack(p)
+		if err != nil {
+			return nil, err
+		}
+		plan.tracks = append(plan.tracks, t)
 	}
+	c := &Client{shared: newShared(cfg, base), done: make(chan struct{})}
+	if cfg.E2EE != "" {
+		c.encryptionAPI = &Encryption{c}
+	}
+	s, err := openSession(ctx, c.shared, plan)
+	if err != nil {
+		return nil, errors.Join(err, c.closeSockets())
+	}
+	c.current.Store(s)
+	ctx, c.cancel = context.WithCancel(context.Background())
+	s.start(ctx)
+	go c.run(ctx)
 	return c, nil
 }
 
-func (c *Client) join(ctx context.Context) error {
-	token := c.cfg.Token
-	if token == "" {
-		reply, err := c.joinToken(ctx)
-		if err != nil {
-			return err
-		}
-		token = reply.Token
-		c.http.CloseIdleConnections() // a WebSocket takes none that was used before: the server need not hold it
-	}
-	perc, err := newPERCSession(ctx, c.cfg)
-	if err != nil {
-		return err
-	}
-	if c.media, err = newMedia(c, perc); err != nil {
-		return err
-	}
-	request := &wire.Join{Version: wire.Version, Token: token, Name: c.cfg.Name, Pass: c.cfg.Pass, Client: "go/1", Data: c.cfg.Data}
-	if perc != nil {
-		request.PERC = perc.cfg.Resource.String()
-	}
-	for _, p := range c.cfg.Publish {
-		if _, err := c.media.add(p); err != nil {
-			return errors.Join(err, c.media.close())
-		}
-		request.Publish = append(request.Publish, p.wire())
-	}
-	if c.encryption != nil {
-		request.E2EE = wire.E2EEVersion
-	}
-	c.link = newLink(c)
-	joined, err := c.link.open(ctx, request)
-	if err == nil && c.encryption != nil {
-		err = c.encryption.checkPolicy(ctx, joined)
-	}
-	if err != nil {
-		return errors.Join(err, c.media.close())
-	}
-	c.room = newRoster(joined)
-	for _, t := range joined.Tracks {
-		c.media.identify(t)
-	}
-	c.log = c.log.With("participant", joined.Participant)
-
-	ctx, c.cancel = context.WithCancel(context.Background())
-	if c.encryption != nil {
-		c.encryption.start(ctx, joined)
-	}
-	c.media.negotiating.Go(func() { c.media.negotiate(ctx) })
-	c.work.Go(func() { c.link.heartbeat(ctx) })
-	if c.cfg.AutoSubscribe {
-		c.work.Go(func() { c.subscribeAll(ctx) })
-	}
-	if !c.cfg.NoFeedback {
-		c.work.Go(func() { c.media.repair(ctx) })
-	}
-	if perc != nil {
-		c.work.Go(func() { perc.followKeys(ctx, c) })
-	}
-	go c.run(ctx)
-	if perc != nil && !joined.PERC { // an older server would forward the ciphertext to any client
-		return errors.Join(errors.New("client: the server does not support PERC"), c.Close())
-	}
-	return nil
-}
-
-// run is the life of the seat from here on. Everything else has ended when it does.
+// run waits for each session to end and replaces it if Config.Rejoin allows. When run returns, all
+// other goroutines have exited.
 func (c *Client) run(ctx context.Context) {
 	defer close(c.done)
-	c.err = c.link.run(ctx)
-	if c.closing.Load() {
+	for futile := 0; c.err == nil; {
+		s := c.session()
+		<-s.done
+		if futile++; s.media.everConnected() {
+			futile = 0
+		}
+		if !s.cfg.Rejoin || !isRecoverable(s.err) || futile >= maxFutileSessions || c.leaving.Load() {
+			c.err = s.err
+			break
+		}
+		c.err = rejoin(ctx, c, s)
+	}
+	if c.leaving.Load() {
 		c.err = ErrClosed
 	}
 	c.cancel()
-	c.link.fail(c.err)
-	if err := c.media.close(); err != nil {
-		c.log.Debug("client: closing media failed", slog.Any("error", err))
+	last := c.session()
+	for _, t := range last.media.localTracks() {
+		t.end()
 	}
-	c.work.Wait()
-	c.http.CloseIdleConnections()
-	c.log.Debug("client: session ended", slog.Any("reason", c.err))
+	if err := c.closeSockets(); err != nil {
+		last.log.Debug("client: closing the media socket failed", slog.Any("error", err))
+	}
 	c.streams.close()
 	c.events.close()
+}
+
+func (c *Client) session() *session { return c.current.Load() }
+
+// liveSession returns the current session. During a rejoin, it waits for the next one.
+func (c *Client) liveSession(ctx context.Context) (*session, error) {
+	for {
+		s := c.session()
+		if !s.cfg.Rejoin || !isRecoverable(s.link.ended()) {
+			return s, nil
+		}
+		select {
+		case <-s.replaced:
+		case <-c.done:
+			return nil, c.err
+		case <-ctx.Done():
+			return nil, fmt.Errorf("client: wait for rejoin: %w", ctx.Err())
+		}
+	}
+}
+
+// Stats returns the counts of the client's negotiations and recoveries.
+func (c *Client) Stats() Stats {
+	n := &c.counters
+	return Stats{Offers: n.offers.Load(), Resumes: n.resumes.Load(), Rejoins: n.rejoins.Load(), PathChanges: n.pathChanges.Load()}
 }
 
 // Close closes the signaling and media connections without sending a leave request; the server
 // detects the disconnect. Prefer Leave. Close returns after all of the client's goroutines have
 // exited, and may be called more than once.
 func (c *Client) Close() error {
-	c.closing.Store(true)
+	c.leaving.Store(true)
 	c.cancel()
 	<-c.done
 	return nil
@@ -275,7 +250,8 @@ func (c *Client) Close() error {
 
 // Leave leaves the meeting immediately and closes the client.
 func (c *Client) Leave(ctx context.Context) error {
-	_, err := request[*wire.LeaveOK](ctx, c, &wire.Leave{})
+	c.leaving.Store(true)
+	_, err := requestOn[*wire.LeaveOK](ctx, c.session(), &wire.Leave{})
 	return errors.Join(err, c.Close())
 }
 
@@ -301,30 +277,42 @@ func (c *Client) Events() <-chan Event { return c.events.ch }
 // one of the client's slots. It is closed when the client ends.
 func (c *Client) Streams() <-chan *Stream { return c.streams.ch }
 
-// Participant returns the client's participant ID.
-func (c *Client) Participant() string { return c.room.self.Participant }
+// Participant returns the client's participant ID. A rejoin changes it.
+func (c *Client) Participant() string { return c.session().room.self.Participant }
 
 // Room returns the room ID.
-func (c *Client) Room() string { return c.room.self.Room }
+func (c *Client) Room() string { return c.session().room.self.Room }
 
 // Role returns the client's current role. A host can change it; see *wire.RoleChanged.
 func (c *Client) Role() wire.Role {
-	c.room.mu.Lock()
-	defer c.room.mu.Unlock()
-	return c.room.role
+	r := c.session().room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.role
 }
 
 // Limits returns the limits that the server applies to this session.
-func (c *Client) Limits() wire.Limits { return c.room.self.Limits }
+func (c *Client) Limits() wire.Limits { return c.session().room.self.Limits }
 
 // Roster returns the current participants, including the client itself.
-func (c *Client) Roster() []wire.Participant { return c.room.snapshot() }
+func (c *Client) Roster() []wire.Participant { return c.session().room.snapshot() }
 
 // Local returns the track that the client publishes for a source, or nil if there is none.
-func (c *Client) Local(s wire.Source) *LocalTrack { return c.media.local(s) }
+func (c *Client) Local(s wire.Source) *LocalTrack { return c.session().media.local(s) }
 
 // Connected blocks until the ICE and DTLS handshakes have completed.
-func (c *Client) Connected(ctx context.Context) error { return c.media.connected(ctx) }
+func (c *Client) Connected(ctx context.Context) error {
+	for {
+		s, err := c.liveSession(ctx)
+		if err != nil {
+			return err
+		}
+		err = s.media.connected(ctx)
+		if err == nil || !s.cfg.Rejoin || !isRecoverable(s.link.ended()) {
+			return err
+		}
+	}
+}
 
 func (p Publication) wire() wire.Publication {
 	return wire.Publication{Source: p.Source, Codec: strings.ToLower(p.Codec), Simulcast: p.Simulcast, Muted: p.Muted, Encrypted: p.Encrypted}
@@ -332,27 +320,42 @@ func (p Publication) wire() wire.Publication {
 
 // Publish publishes a new track. Packets written before the track is negotiated are dropped.
 func (c *Client) Publish(ctx context.Context, p Publication) (*LocalTrack, error) {
-	t, err := c.media.add(p)
+	t, err := newLocalTrack(p)
 	if err != nil {
 		return nil, err
 	}
-	ok, err := request[*wire.PublishOK](ctx, c, &wire.Publish{Publications: []wire.Publication{p.wire()}})
+	s, err := c.liveSession(ctx)
 	if err != nil {
-		c.media.remove(t)
+		return nil, err
+	}
+	s.publishing.RLock()
+	defer s.publishing.RUnlock()
+	if err := s.media.add(t); err != nil {
+		return nil, err
+	}
+	ok, err := requestOn[*wire.PublishOK](ctx, s, &wire.Publish{Publications: []wire.Publication{p.wire()}})
+	if err != nil {
+		s.media.remove(t)
 		return nil, err
 	}
 	for _, own := range ok.Tracks {
-		c.media.identify(own)
+		s.media.identify(own)
 	}
 	return t, nil
 }
 
 // Unpublish stops publishing a track.
 func (c *Client) Unpublish(ctx context.Context, t *LocalTrack) error {
-	if _, err := request[*wire.UnpublishOK](ctx, c, &wire.Unpublish{Tracks: []string{t.ID()}}); err != nil {
+	s, err := c.liveSession(ctx)
+	if err != nil {
 		return err
 	}
-	c.media.remove(t)
+	s.publishing.RLock()
+	defer s.publishing.RUnlock()
+	if _, err := requestOn[*wire.UnpublishOK](ctx, s, &wire.Unpublish{Tracks: []string{t.ID()}}); err != nil {
+		return err
+	}
+	s.media.remove(t)
 	return nil
 }
 
@@ -403,6 +406,9 @@ func (c *Client) SetVideos(ctx context.Context, n int) error {
 
 // Mute mutes or unmutes a local track.
 func (c *Client) Mute(ctx context.Context, t *LocalTrack, muted bool) error {
+	if _, err := c.liveSession(ctx); err != nil { // a rejoin changes the track's ID
+		return err
+	}
 	_, err := request[*wire.MuteOK](ctx, c, &wire.Mute{Track: t.ID(), Muted: muted})
 	return err
 }
@@ -444,15 +450,19 @@ func (c *Client) Remove(ctx context.Context, participant string) error {
 // wire.Recording event. It requires the host role. With end-to-end encryption, the call also
 // consents to giving the keys to the server's recording connector, and may return before that event.
 func (c *Client) StartRecording(ctx context.Context) (err error) {
-	if c.encryption != nil {
-		c.encryption.session.AllowConnector(true)
+	s, err := c.liveSession(ctx)
+	if err != nil {
+		return err
+	}
+	if s.encryption != nil {
+		s.encryption.group.AllowConnector(true)
 		defer func() {
 			if err != nil {
-				c.encryption.session.AllowConnector(false)
+				s.encryption.group.AllowConnector(false)
 			}
 		}()
 	}
-	_, err = request[*wire.RecordStartOK](ctx, c, &wire.RecordStart{})
+	_, err = requestOn[*wire.RecordStartOK](ctx, s, &wire.RecordStart{})
 	return err
 }
 
@@ -464,7 +474,7 @@ func (c *Client) StopRecording(ctx context.Context) error {
 }
 
 // Recording returns the meeting's recording state.
-func (c *Client) Recording() wire.RecordingState { return c.room.recorded() }
+func (c *Client) Recording() wire.RecordingState { return c.session().room.recorded() }
 
 // Restart requests an ICE restart (RFC 8445 §9). Call it when the client's network has changed.
 func (c *Client) Restart(ctx context.Context) error {
@@ -472,20 +482,16 @@ func (c *Client) Restart(ctx context.Context) error {
 	return err
 }
 
-// request makes one request and returns its reply.
+// request sends a request of the application on the live session and returns its reply.
 func request[R wire.Reply](ctx context.Context, c *Client, r wire.Request) (R, error) {
-	var none R
-	send := c.link.request
-	if c.encryption != nil {
-		send = c.encryption.request
-	}
-	reply, err := send(ctx, r)
+	s, err := c.liveSession(ctx)
 	if err != nil {
+		var none R
 		return none, err
 	}
-	ok, is := reply.(R)
-	if !is {
-		return none, fmt.Errorf("client: %s: unexpected reply %s", r.Kind(), reply.Kind())
+	reply, err := requestOn[R](ctx, s, r)
+	if err == nil && s.cfg.Rejoin {
+		c.preferences.record(r, s.room)
 	}
-	return ok, nil
+	return reply, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pion/webrtc/v4"
@@ -46,15 +47,29 @@ type DataOptions struct {
 
 // DataChannel sends messages to all other participants that use data channels. It is safe for
 // concurrent use.
-type DataChannel struct{ dc *webrtc.DataChannel }
+type DataChannel struct{ state *dataChannel }
+
+// dataChannel is a channel of the current session, and what is needed to open it in the next.
+type dataChannel struct {
+	label   string
+	init    *webrtc.DataChannelInit
+	current atomic.Pointer[webrtc.DataChannel]
+	all     *sync.Map // shared.channels
+}
 
 // OpenData opens a data channel with the given label and returns once it is open. Other
 // participants see the channel when its first message arrives.
 //
 // The server can refuse a channel only by closing it (RFC 8832 §6), so a refused channel may be
 // open briefly. If it is already closed, OpenData returns ErrDataClosed.
+//
+// A rejoin opens the channel again. Until then Send fails, and queued messages are lost.
 func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*DataChannel, error) {
-	if !c.cfg.Data && !c.wantsData.Load() || c.Limits().DataBytes == 0 {
+	s, err := c.liveSession(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !s.cfg.Data && !c.wantsData.Load() || c.Limits().DataBytes == 0 {
 		return nil, ErrNoData
 	}
 	ordered := !o.Unordered
@@ -65,29 +80,40 @@ func (c *Client) OpenData(ctx context.Context, label string, o DataOptions) (*Da
 	} else if o.Lossy {
 		init.MaxRetransmits = &o.Retransmits
 	}
-	dc, err := c.media.pc.CreateDataChannel(label, init)
-	if err != nil {
-		return nil, fmt.Errorf("client: open data channel: %w", err)
+	d := &dataChannel{label: label, init: init, all: &c.channels}
+	if err := d.create(s); err != nil {
+		return nil, err
 	}
+	dc := d.current.Load()
 	open, closed := make(chan struct{}), make(chan struct{})
 	dc.OnOpen(sync.OnceFunc(func() { close(open) }))
-	dc.OnClose(sync.OnceFunc(func() { close(closed) })) // of one that is closed by now pion never says that it was open
+	dc.OnClose(sync.OnceFunc(func() { close(closed) })) // pion does not call OnOpen for a channel that is already closed
 	select {
 	case <-open:
-		return &DataChannel{dc}, nil
+		d.all.Store(d, nil)
+		return &DataChannel{d}, nil
 	case <-closed:
 		return nil, ErrDataClosed
-	case <-c.done:
-		return nil, c.err
+	case <-s.done:
+		return nil, s.err
 	case <-ctx.Done():
 		_ = dc.Close()
 		return nil, fmt.Errorf("client: open data channel: %w", ctx.Err())
 	}
 }
 
+func (d *dataChannel) create(s *session) error {
+	dc, err := s.media.pc.CreateDataChannel(d.label, d.init)
+	if err != nil {
+		return fmt.Errorf("client: open data channel: %w", err)
+	}
+	d.current.Store(dc)
+	return nil
+}
+
 // Send queues a binary message without blocking. Use Buffered to apply backpressure.
 func (d *DataChannel) Send(b []byte) error {
-	if err := d.dc.Send(b); err != nil {
+	if err := d.state.current.Load().Send(b); err != nil {
 		return fmt.Errorf("client: %w", err)
 	}
 	return nil
@@ -95,7 +121,7 @@ func (d *DataChannel) Send(b []byte) error {
 
 // SendText queues a text message without blocking.
 func (d *DataChannel) SendText(s string) error {
-	if err := d.dc.SendText(s); err != nil {
+	if err := d.state.current.Load().SendText(s); err != nil {
 		return fmt.Errorf("client: %w", err)
 	}
 	return nil
@@ -103,11 +129,12 @@ func (d *DataChannel) SendText(s string) error {
 
 // Buffered returns the number of queued bytes. More than a few hundred kilobytes means that the
 // server, or a slow receiver of a reliable channel, is applying backpressure.
-func (d *DataChannel) Buffered() uint64 { return d.dc.BufferedAmount() }
+func (d *DataChannel) Buffered() uint64 { return d.state.current.Load().BufferedAmount() }
 
 // Close closes the channel and the corresponding channels of its receivers.
 func (d *DataChannel) Close() error {
-	if err := d.dc.Close(); err != nil {
+	d.state.all.Delete(d.state)
+	if err := d.state.current.Load().Close(); err != nil {
 		return fmt.Errorf("client: %w", err)
 	}
 	return nil
@@ -125,7 +152,7 @@ func (m *media) receiveData(dc *webrtc.DataChannel) {
 	label := dc.Label()
 	dc.OnMessage(func(msg webrtc.DataChannelMessage) {
 		select {
-		case m.c.data <- DataMessage{From: from, Label: label, Protocol: protocol, Text: msg.IsString, Data: msg.Data}:
+		case m.session.data <- DataMessage{From: from, Label: label, Protocol: protocol, Text: msg.IsString, Data: msg.Data}:
 		case <-m.dataOver:
 		}
 	})

@@ -117,50 +117,36 @@ func (*Alarm) Kind() string { return "client.alarm" }
 // queuedRequests limits the protocol's requests that wait to be sent.
 const queuedRequests = 1024
 
-// Encryption is a client's end-to-end encryption. It is safe for concurrent use.
-type Encryption struct {
-	c       *Client
-	pin     e2eeformat.Pin // at the time of joining
-	session *e2ee.Session
-	outbox  chan wire.Request
-}
+// Encryption is a client's end-to-end encryption. It is safe for concurrent use, and stays valid
+// across a rejoin.
+type Encryption struct{ c *Client }
 
 // EncryptionOf returns a client's end-to-end encryption, or nil if Config.E2EE is not set.
-func EncryptionOf(c *Client) *Encryption { return c.encryption }
-
-// newEncryption returns nil if end-to-end encryption is off. The fragment is that of Config.URL.
-func newEncryption(c *Client, fragment string) (*Encryption, error) {
-	if c.cfg.E2EE == "" {
-		return nil, nil
-	}
-	pin, known := pins[c.cfg.E2EE]
-	if !known {
-		return nil, fmt.Errorf("client: unknown E2EE level %q", c.cfg.E2EE)
-	}
-	link, _ := url.ParseQuery(fragment) // it returns the valid parameters despite an error
-	e := &Encryption{c: c, pin: max(pin, pins[E2EELevel(link.Get("e2ee"))]), outbox: make(chan wire.Request, queuedRequests)}
-	e.session = e2ee.NewSession(sessionOwner{e}, e.pin)
-	prove, err := newProver(c.cfg.Account)
-	if err != nil {
-		return nil, err
-	}
-	e.session.SetProver(prove)
-	return e, nil
-}
+func EncryptionOf(c *Client) *Encryption { return c.encryptionAPI }
 
 // Status returns the current status.
-func (e *Encryption) Status() EncryptionStatus { return convertStatus(e.session.Status()) }
+func (e *Encryption) Status() EncryptionStatus {
+	return convertStatus(e.c.session().encryption.group.Status())
+}
 
-// Wait blocks until the mode has left EncryptionStarting for the first time.
+// Wait blocks until the mode has left EncryptionStarting for the first time in the current session.
 func (e *Encryption) Wait(ctx context.Context) error {
-	return e.explain(e.session.WaitStarted(ctx))
+	s, err := e.c.liveSession(ctx)
+	if err != nil {
+		return err
+	}
+	return s.encryption.explain(s.encryption.group.WaitStarted(ctx))
 }
 
 // ExportKey returns a 32-byte key for the application's own use, such as data channels. All members
 // get the same key for a label in an epoch.
 func (e *Encryption) ExportKey(ctx context.Context, label string) (key []byte, epoch int64, err error) {
-	key, epoch, err = e.session.ExportKey(ctx, label)
-	return key, epoch, e.explain(err)
+	s, err := e.c.liveSession(ctx)
+	if err != nil {
+		return nil, 0, err
+	}
+	key, epoch, err = s.encryption.group.ExportKey(ctx, label)
+	return key, epoch, s.encryption.explain(err)
 }
 
 // SetPolicy sets the room's encryption policy. Neither required nor zeroTrust can be taken back. It
@@ -170,116 +156,136 @@ func (e *Encryption) SetPolicy(ctx context.Context, policy wire.EncryptionPolicy
 	return err
 }
 
-// checkPolicy leaves a meeting whose policy is too weak, before any media is negotiated.
-func (e *Encryption) checkPolicy(ctx context.Context, joined *wire.JoinOK) error {
-	if e2ee.PinOf(joined.Encryption) >= e.pin {
-		return nil
+// requiredPin returns the stricter of Config.E2EE and the level in the fragment of Config.URL.
+func requiredPin(level E2EELevel, fragment string) (e2eeformat.Pin, error) {
+	pin, known := pins[level]
+	if !known && level != "" {
+		return pin, fmt.Errorf("client: unknown E2EE level %q", level)
 	}
-	l := e.c.link
-	_, _ = l.first(ctx, l.conn, &wire.Leave{}) // an event may precede the reply
-	_ = l.conn.CloseNow()
-	return ErrWeakEncryption
+	link, _ := url.ParseQuery(fragment) // it returns the valid parameters despite an error
+	return max(pin, pins[E2EELevel(link.Get("e2ee"))]), nil
 }
 
-func (e *Encryption) start(ctx context.Context, joined *wire.JoinOK) {
-	e.session.Start(joined)
-	e.c.work.Go(func() { e.sendRequests(ctx) })
-	e.c.work.Go(func() {
-		defer e.session.Close()
+// sessionEncryption is the end-to-end encryption of one session.
+type sessionEncryption struct {
+	session *session
+	pin     e2eeformat.Pin // at the time of joining
+	group   *e2ee.Session
+	outbox  chan wire.Request
+}
+
+// newSessionEncryption returns nil if end-to-end encryption is off.
+func newSessionEncryption(s *session, pin e2eeformat.Pin) (*sessionEncryption, error) {
+	if s.cfg.E2EE == "" {
+		return nil, nil
+	}
+	e := &sessionEncryption{session: s, pin: pin, outbox: make(chan wire.Request, queuedRequests)}
+	e.group = e2ee.NewSession(sessionOwner{e}, pin)
+	prove, err := newProver(s.cfg.Account)
+	if err != nil {
+		return nil, err
+	}
+	e.group.SetProver(prove)
+	return e, nil
+}
+
+func (e *sessionEncryption) start(ctx context.Context, joined *wire.JoinOK) {
+	e.group.Start(joined)
+	e.session.work.Go(func() { e.sendRequests(ctx) })
+	e.session.work.Go(func() {
+		defer e.group.Close()
 		ticker := time.NewTicker(e2ee.TickInterval)
 		defer ticker.Stop()
 		for {
 			select {
 			case <-ticker.C:
-				e.session.Tick()
-			case <-e.c.media.dataOver: // closed after the last event was handled
+				e.group.Tick()
+			case <-e.session.media.dataOver: // closed after the last event was handled
 				return
 			}
 		}
 	})
 }
 
-func (e *Encryption) sendRequests(ctx context.Context) {
+func (e *sessionEncryption) sendRequests(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case r := <-e.outbox:
-			_, err := e.c.link.request(ctx, r)
+			_, err := e.session.link.request(ctx, r)
 			if err == nil || ctx.Err() != nil {
 				continue
 			}
 			if _, isKey := r.(*wire.E2EEKey); isKey {
-				e.c.link.abort(err, true)
+				e.session.link.abort(err, true)
 			}
-			e.c.log.Debug("client: encryption request refused", slog.Any("error", err)) // as is a commit that lost a race
+			e.session.log.Debug("client: encryption request refused", slog.Any("error", err)) // as is a commit that lost a race
 		}
 	}
 }
 
 // request sends any request of the application, encrypting and decrypting text.
-func (e *Encryption) request(ctx context.Context, r wire.Request) (_ wire.Reply, err error) {
+func (e *sessionEncryption) request(ctx context.Context, r wire.Request) (_ wire.Reply, err error) {
 	switch r.(type) {
 	case *wire.Chat, *wire.ChatEdit, *wire.Caption:
-		r, err = e.session.Seal(ctx, r)
+		r, err = e.group.Seal(ctx, r)
 	case *wire.Subscribe: // so that the first key frame is one that the client can decrypt
-		err = e.session.WaitStarted(ctx)
+		err = e.group.WaitStarted(ctx)
 	}
 	if err != nil {
 		return nil, e.explain(err)
 	}
 	for retried := false; ; retried = true {
-		reply, err := e.c.link.request(ctx, r)
+		reply, err := e.session.link.request(ctx, r)
 		history, isHistory := reply.(*wire.HistoryOK)
 		if !isHistory {
 			return reply, err
 		}
 		var stale bool
-		if history.Lines, stale, err = e.session.OpenHistory(ctx, history.Lines); err != nil || !stale || retried {
+		if history.Lines, stale, err = e.group.OpenHistory(ctx, history.Lines); err != nil || !stale || retried {
 			return history, err
 		}
 	}
 }
 
 // explain replaces the error of a wait that the end of the client interrupted.
-func (e *Encryption) explain(err error) error {
+func (e *sessionEncryption) explain(err error) error {
 	if !errors.Is(err, ErrNoKey) {
 		return err
 	}
-	e.c.link.mu.Lock()
-	defer e.c.link.mu.Unlock()
-	if e.c.link.end != nil {
-		return e.c.link.end
+	if end := e.session.link.ended(); end != nil {
+		return end
 	}
 	return err
 }
 
 // sessionOwner implements e2ee.Owner.
-type sessionOwner struct{ *Encryption }
+type sessionOwner struct{ *sessionEncryption }
 
 func (o sessionOwner) Send(r wire.Request) {
 	select {
 	case o.outbox <- r:
 	default:
-		o.c.link.abort(errors.New("client: the server does not answer encryption requests"), true)
+		o.session.link.abort(errors.New("client: the server does not answer encryption requests"), true)
 	}
 }
 
-func (o sessionOwner) Deliver(e wire.Event) { o.c.events.put(e) }
+func (o sessionOwner) Deliver(e wire.Event) { o.session.events.put(e) }
 
 func (o sessionOwner) ReportStatus(s e2ee.Status) {
 	status := convertStatus(s)
-	o.c.events.put(&status)
+	o.session.events.put(&status)
 }
 
 func (o sessionOwner) ReportAlarm(a e2ee.Alarm) {
-	o.c.log.Warn("client: encryption alarm", slog.String("reason", string(a.Kind)), slog.String("detail", a.Detail))
-	o.c.events.put(&Alarm{Reason: AlarmReason(a.Kind), Participant: a.Participant, Detail: a.Detail})
+	o.session.log.Warn("client: encryption alarm", slog.String("reason", string(a.Kind)), slog.String("detail", a.Detail))
+	o.session.events.put(&Alarm{Reason: AlarmReason(a.Kind), Participant: a.Participant, Detail: a.Detail})
 }
 
 func (o sessionOwner) Roster() ([]wire.Participant, bool) {
-	breakouts, _ := o.c.room.breakouts()
-	return o.c.room.snapshot(), len(breakouts.Rooms) > 0
+	breakouts, _ := o.session.room.breakouts()
+	return o.session.room.snapshot(), len(breakouts.Rooms) > 0
 }
 
 func convertStatus(s e2ee.Status) EncryptionStatus {

@@ -71,7 +71,9 @@ func (c *Client) Captions(ctx context.Context, language string) error {
 
 // Breakouts returns the open breakout rooms and the ID of the one that the client is in. The main
 // room's ID is "".
-func (c *Client) Breakouts() (rooms wire.BreakoutState, in string) { return c.room.breakouts() }
+func (c *Client) Breakouts() (rooms wire.BreakoutState, in string) {
+	return c.session().room.breakouts()
+}
 
 // GoTo moves the client to a breakout room, or to the main room if room is "". The connection and
 // the local tracks are kept, and a *wire.Moved event lists the room's participants. Participants

@@ -107,10 +107,10 @@ func (s *Stream) assembleFrames(ctx context.Context) error {
 func (s *Stream) acceptFrame(in rtpframe.Frame) (Frame, bool) {
 	r := s.frames
 	data, origin, encrypted := in.Data, e2ee.Origin{Participant: s.Participant, Source: s.Track.Source}, false
-	if c := s.slot.m.c; c.encryption != nil {
+	if owner := s.slot.m.session; owner.encryption != nil {
 		if r.decryptor == nil {
-			origin.Participant = cmp.Or(c.room.publisherOf(s.Track.ID), s.Participant) // as the roster shows it
-			r.decryptor = e2ee.NewDecryptor(c.encryption.session, origin, c.link.isConnected)
+			origin.Participant = cmp.Or(owner.room.publisherOf(s.Track.ID), s.Participant) // as the roster shows it
+			r.decryptor = e2ee.NewDecryptor(owner.encryption.group, origin, owner.link.isConnected)
 		}
 		data, origin, encrypted = r.decryptor.Decrypt(e2ee.Input{
 			Codec: in.Codec, Data: in.Data, KeyFrame: in.KeyFrame, Redundant: in.Redundant, Arrived: in.Arrived,
@@ -137,16 +137,17 @@ func (s *Stream) requestKeyFrameSoon() {
 	}
 	s.frames.keyRequested = time.Now()
 	if err := s.RequestKeyFrame(); err != nil {
-		s.slot.m.c.log.Debug("client: key frame request failed", slog.Any("error", err))
+		s.slot.m.session.log.Debug("client: key frame request failed", slog.Any("error", err))
 	}
 }
 
 // frameWriter is the state of LocalTrack.WriteLayerFrame.
 type frameWriter struct {
-	encryptor *e2ee.Encryptor // nil unless the client encrypts the track
-	overhead  uint16          // bytes that PERC adds to each packet
+	encrypts atomic.Bool // encryptor is set
 
 	mu          sync.Mutex
+	encryptor   *e2ee.Encryptor // of the current session; nil unless the client encrypts the track
+	overhead    uint16          // bytes that PERC adds to each packet
 	packetizers [maxLayers]*rtpframe.Packetizer
 	dropped     bool // the previous frame, for lack of a key
 }

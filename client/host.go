@@ -2,10 +2,7 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"time"
-
-	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -64,45 +61,12 @@ func (c *Client) Announce(ctx context.Context, text string) error {
 }
 
 // Waiting returns the participants in the lobby. Only hosts receive this list.
-func (c *Client) Waiting() []wire.Knocker { return c.room.waiting() }
+func (c *Client) Waiting() []wire.Knocker { return c.session().room.waiting() }
 
 // Pass returns the rejoin token, to be used as Config.Pass if the session is lost. Keep it secret.
 func (c *Client) Pass() string {
-	c.room.mu.Lock()
-	defer c.room.mu.Unlock()
-	return c.room.pass
-}
-
-// knock waits in the lobby until a host has decided, and joins then.
-func (l *link) knock(ctx context.Context, conn *websocket.Conn, r *wire.Join) (wire.Reply, error) {
-	if _, err := l.first(ctx, conn, &wire.Knock{Version: wire.Version, Token: r.Token, Name: r.Name}); err != nil {
-		return nil, err
-	}
-	for {
-		_, text, err := conn.Read(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("client: wait in lobby: %w", err)
-		}
-		f, err := wire.DecodeServer(text)
-		if err != nil {
-			return nil, fmt.Errorf("client: wait in lobby: %w", err)
-		}
-		e, ok := f.Event.(*wire.Lobby)
-		switch {
-		case !ok || e.State == wire.LobbyWaiting:
-		case e.State == wire.LobbyAdmitted:
-			in := *r
-			in.Pass = e.Pass
-			if l.c.cfg.Token == "" { // the first one may have run out
-				reply, err := l.c.joinToken(ctx)
-				if err != nil {
-					return nil, err
-				}
-				in.Token = reply.Token
-			}
-			return l.first(ctx, conn, &in)
-		default:
-			return nil, fmt.Errorf("%w: %s", ErrTurnedAway, e.State)
-		}
-	}
+	r := c.session().room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.pass
 }

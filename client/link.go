@@ -3,14 +3,10 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
-	"math/rand/v2"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,25 +17,21 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Times of the connection.
-const (
-	writeTimeout = 10 * time.Second
-	dialTimeout  = 5 * time.Second
-	firstDelay   = 50 * time.Millisecond // before the second attempt to come back; the first is made at once
-	longestDelay = 2 * time.Second
-)
+const writeTimeout = 10 * time.Second
 
 // maxServerFrame bounds one frame of the server: an offer of fifty sections has 60 KiB, a roster of five hundred people more.
 const maxServerFrame = 8 << 20
 
 // link is the WebSocket over all its connections: requests with their replies, events without a gap.
 type link struct {
-	c       *Client
-	session string
-	secret  string        // that resume needs
-	window  time.Duration // how long the seat waits
-	beat    time.Duration
-	lastSeq atomic.Int64
+	session    *session
+	sessionID  string
+	secret     string        // that resume needs
+	window     time.Duration // how long the server keeps a disconnected session
+	beat       time.Duration
+	lastSeq    atomic.Int64
+	received   atomic.Int64       // frames read
+	suspicions chan time.Duration // requests for a probe, with its timeout
 
 	// writing orders frames on the socket by their ids. It is taken before mu.
 	writing sync.Mutex
@@ -62,56 +54,8 @@ type result struct {
 	err   error
 }
 
-func newLink(c *Client) *link { return &link{c: c, pending: map[int64]*call{}} }
-
-// open connects and joins.
-func (l *link) open(ctx context.Context, r *wire.Join) (*wire.JoinOK, error) {
-	conn, err := l.dial(ctx)
-	if err != nil {
-		return nil, err
-	}
-	reply, err := l.first(ctx, conn, r)
-	if l.c.cfg.Knock && errors.Is(err, &wire.Error{Code: wire.InLobby}) {
-		reply, err = l.knock(ctx, conn, r)
-	}
-	if err != nil {
-		_ = conn.CloseNow()
-		return nil, err
-	}
-	joined, ok := reply.(*wire.JoinOK)
-	if !ok {
-		_ = conn.CloseNow()
-		return nil, fmt.Errorf("client: join: unexpected reply %s", reply.Kind())
-	}
-	l.session, l.secret = joined.Session, joined.ResumeToken
-	l.window = time.Duration(joined.ResumeWindowMs) * time.Millisecond
-	l.beat = cmp.Or(time.Duration(joined.HeartbeatMs)*time.Millisecond, 10*time.Second)
-	l.conn = conn
-	return joined, nil
-}
-
-func (l *link) dial(ctx context.Context) (*websocket.Conn, error) {
-	conn, resp, err := websocket.Dial(ctx, l.c.base.String()+"/ws", &websocket.DialOptions{
-		HTTPClient: l.c.http, Subprotocols: []string{wire.Subprotocol},
-	})
-	if err != nil {
-		return nil, fmt.Errorf("client: connect: %w", cmp.Or(refusal(resp), err))
-	}
-	conn.SetReadLimit(maxServerFrame)
-	return conn, nil
-}
-
-// refusal returns what an HTTP answer says instead of the handshake, nil if it says nothing.
-func refusal(resp *http.Response) error {
-	if resp == nil || resp.Body == nil {
-		return nil
-	}
-	text, err := io.ReadAll(resp.Body)
-	var body wire.HTTPError
-	if err != nil || json.Unmarshal(text, &body) != nil || body.Error.Code == "" {
-		return nil
-	}
-	return &body.Error
+func newLink(s *session) *link {
+	return &link{session: s, pending: map[int64]*call{}, suspicions: make(chan time.Duration, 2)}
 }
 
 // first makes the first request of a connection and reads until its reply, which comes before any event.
@@ -144,7 +88,7 @@ func (l *link) first(ctx context.Context, conn *websocket.Conn, r wire.Request) 
 	return f.Reply, nil
 }
 
-// run reads until the seat is lost, over as many connections as it takes, and says why it was.
+// run reads over successive connections until the session ends, and returns the reason.
 func (l *link) run(ctx context.Context) error {
 	for {
 		err := l.read(ctx)
@@ -156,16 +100,16 @@ func (l *link) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ErrClosed
 		}
-		if end = cmp.Or(verdict(err), end); end != nil {
+		if end = combineEnds(verdict(err), end); end != nil {
 			return end
 		}
-		l.c.log.Info("client: connection lost", slog.Any("error", err))
-		l.c.events.put(&Dropped{Err: err})
+		l.session.log.Info("client: connection lost", slog.Any("error", err))
+		l.session.events.put(&Dropped{Err: err})
 		attempts, err := l.resume(ctx)
 		if err != nil {
 			return err
 		}
-		l.c.log.Info("client: session resumed", slog.Int("attempts", attempts))
+		l.session.log.Info("client: session resumed", slog.Int("attempts", attempts))
 	}
 }
 
@@ -179,6 +123,7 @@ func (l *link) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		l.received.Add(1)
 		f, err := wire.DecodeServer(text)
 		if err != nil {
 			return err
@@ -198,7 +143,15 @@ func (l *link) read(ctx context.Context) error {
 	}
 }
 
-// verdict says whether the end of a connection is the end of the seat; nil: come back.
+// combineEnds chooses between the reason in a close frame and the one given to abort.
+func combineEnds(closed, aborted error) error {
+	if aborted != nil && errors.Is(closed, ErrClosed) { // the client sent leave in order to rejoin
+		return aborted
+	}
+	return cmp.Or(closed, aborted)
+}
+
+// verdict says whether the end of a connection is the end of the session; nil: resume.
 func verdict(err error) error {
 	var closed websocket.CloseError
 	if !errors.As(err, &closed) {
@@ -226,23 +179,30 @@ func (l *link) happened(e wire.Event) {
 	case nil: // of a newer server
 		return
 	case *wire.Offer:
-		l.c.media.offers.put(e)
+		l.session.counters.offers.Add(1)
+		l.session.media.offers.put(e)
 		return
+	case *wire.Media:
+		l.session.path.report(e.State)
+	case *wire.DataClosed:
+		if e.Reason == wire.DataMoved {
+			l.session.path.giveUp(errDataLost)
+		}
 	case *wire.Slots:
-		l.c.media.bind(e.Slots)
+		l.session.media.bind(e.Slots)
 	case *wire.Demand:
-		l.c.media.demand(e)
+		l.session.media.demand(e)
 	case *wire.Removed:
 		l.abort(fmt.Errorf("%w: %s", ErrRemoved, e.Reason), false)
 	case *wire.Closing:
 		l.abort(fmt.Errorf("%w: %s", ErrStopping, e.Reason), false)
 	}
-	l.c.room.apply(e)
-	if l.c.encryption != nil {
-		l.c.encryption.session.Handle(e)
+	l.session.room.apply(e)
+	if l.session.encryption != nil {
+		l.session.encryption.group.Handle(e)
 		return
 	}
-	l.c.events.put(e)
+	l.session.events.put(e)
 }
 
 func (l *link) isConnected() bool {
@@ -251,7 +211,14 @@ func (l *link) isConnected() bool {
 	return l.conn != nil
 }
 
-// abort makes the end of the connection that of the seat; cut ends it now.
+// ended returns why the session has ended or is about to, or nil.
+func (l *link) ended() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.end
+}
+
+// abort ends the session when its connection ends; cut closes the connection now.
 func (l *link) abort(why error, cut bool) {
 	l.mu.Lock()
 	l.end = cmp.Or(l.end, why)
@@ -270,7 +237,7 @@ func (l *link) replied(id int64, r wire.Reply) {
 	failure, failed := r.(*wire.Failure)
 	switch {
 	case waiting == nil && failed:
-		l.c.log.Warn("client: request rejected", slog.Int64("id", id), slog.Any("error", &failure.Error))
+		l.session.log.Warn("client: request rejected", slog.Int64("id", id), slog.Any("error", &failure.Error))
 	case waiting == nil:
 	case failed:
 		waiting.reply <- result{err: &failure.Error}
@@ -304,18 +271,29 @@ func (l *link) once(ctx context.Context, r wire.Request) (wire.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case got := <-waiting.reply:
-		if got.err != nil {
-			return nil, fmt.Errorf("client: %s: %w", r.Kind(), got.err)
+	defer l.forget(id)
+	overdue := time.NewTicker(overdueAfter)
+	defer overdue.Stop()
+	for {
+		select {
+		case got := <-waiting.reply:
+			if got.err != nil {
+				return nil, fmt.Errorf("client: %s: %w", r.Kind(), got.err)
+			}
+			return got.reply, nil
+		case <-overdue.C:
+			l.suspect(overdueProbeTimeout)
+		case <-ctx.Done():
+			return nil, fmt.Errorf("client: %s: %w", r.Kind(), ctx.Err())
 		}
-		return got.reply, nil
-	case <-ctx.Done():
-		l.mu.Lock()
-		delete(l.pending, id)
-		l.mu.Unlock()
-		return nil, fmt.Errorf("client: %s: %w", r.Kind(), ctx.Err())
 	}
+}
+
+// forget stops waiting for the reply to a request.
+func (l *link) forget(id int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.pending, id)
 }
 
 func (l *link) send(waiting *call, r wire.Request) (int64, error) {
@@ -348,7 +326,7 @@ func (l *link) write(conn *websocket.Conn, frame []byte) {
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	if err := conn.Write(ctx, websocket.MessageText, frame); err != nil {
-		l.c.log.Debug("client: WebSocket write failed", slog.Any("error", err))
+		l.session.log.Debug("client: WebSocket write failed", slog.Any("error", err))
 	}
 }
 
@@ -361,56 +339,6 @@ func (l *link) fail(err error) {
 	for _, waiting := range pending {
 		waiting.reply <- result{err: err}
 	}
-}
-
-// resume connects until the server has the seat again, or does not keep it any more.
-func (l *link) resume(ctx context.Context) (attempts int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, l.window)
-	defer cancel()
-	delay := time.Duration(0)
-	for {
-		wait := time.NewTimer(delay)
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-			wait.Stop()
-			return attempts, fmt.Errorf("%w: %w", ErrSeatLost, cmp.Or(err, ctx.Err()))
-		}
-		attempts++
-		var conn *websocket.Conn
-		if conn, err = l.again(ctx); err == nil {
-			l.c.events.put(&Resumed{Attempts: attempts})
-			l.resend(conn)
-			return attempts, nil
-		}
-		var refused *wire.Error
-		if errors.As(err, &refused) && refused.RetryAfterMs == 0 {
-			if refused.Code == wire.SessionGone {
-				return attempts, fmt.Errorf("%w: %w", ErrSeatLost, err)
-			}
-			return attempts, err
-		}
-		delay = min(max(2*delay, firstDelay), longestDelay)
-		delay += rand.N(delay / 4) // clients of one server do not come back in step
-	}
-}
-
-// again makes one attempt to come back.
-func (l *link) again(ctx context.Context) (*websocket.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
-	conn, err := l.dial(ctx)
-	if err != nil {
-		return nil, err
-	}
-	_, err = l.first(ctx, conn, &wire.Resume{
-		Version: wire.Version, Session: l.session, ResumeToken: l.secret, LastSeq: l.lastSeq.Load(),
-	})
-	if err != nil {
-		_ = conn.CloseNow()
-		return nil, err
-	}
-	return conn, nil
 }
 
 // resend makes conn the connection, and sends what has no reply yet.
@@ -426,30 +354,5 @@ func (l *link) resend(conn *websocket.Conn) {
 	l.mu.Unlock()
 	for _, f := range frames {
 		l.write(conn, f)
-	}
-}
-
-// heartbeat finds a connection that is dead without a word, and tells the server which events it may forget.
-func (l *link) heartbeat(ctx context.Context) {
-	every := time.NewTicker(l.beat)
-	defer every.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-every.C:
-		}
-		l.mu.Lock()
-		conn := l.conn
-		l.mu.Unlock()
-		if conn == nil {
-			continue
-		}
-		timed, cancel := context.WithTimeout(ctx, l.beat)
-		_, err := l.once(timed, &wire.Ping{LastSeq: l.lastSeq.Load()})
-		cancel()
-		if errors.Is(err, context.DeadlineExceeded) {
-			_ = conn.CloseNow() // the reader comes back
-		}
 	}
 }

@@ -22,10 +22,11 @@ const queuedFeedback = 256
 
 // LocalTrack is a track that the client publishes.
 type LocalTrack struct {
-	source wire.Source
-	codec  codec
-	id     atomic.Pointer[string]
-	wanted atomic.Int32 // layers that are of use to anybody; 0: all
+	publication Publication // Muted is that at the start of the current session
+	source      wire.Source
+	codec       codec
+	id          atomic.Pointer[string]
+	wanted      atomic.Int32 // layers that are of use to anybody; 0: all
 
 	keys     chan struct{}
 	feedback *queue[rtcp.Packet]
@@ -47,10 +48,10 @@ func newLocalTrack(p Publication) (*LocalTrack, error) {
 	if !ok || sound != (k.kind() == webrtc.RTPCodecTypeAudio) {
 		return nil, fmt.Errorf("client: codec %q is not supported for source %s", p.Codec, p.Source)
 	}
-	return &LocalTrack{source: p.Source, codec: k, keys: make(chan struct{}, 1), feedback: newQueue[rtcp.Packet](queuedFeedback)}, nil
+	return &LocalTrack{publication: p, source: p.Source, codec: k, keys: make(chan struct{}, 1), feedback: newQueue[rtcp.Packet](queuedFeedback)}, nil
 }
 
-// ID returns the track ID, or "" until the server has assigned one.
+// ID returns the track ID, or "" until the server has assigned one. A rejoin changes it.
 func (t *LocalTrack) ID() string {
 	if id := t.id.Load(); id != nil {
 		return *id
@@ -120,7 +121,7 @@ func (t *LocalTrack) WriteRTP(p *rtp.Packet) error { return t.WriteLayer(0, p) }
 // RFC 9143 §9.2). Packets for a layer that is not needed (see Wanted) are dropped without an error,
 // and leave no gap in the sequence numbers when the layer resumes.
 func (t *LocalTrack) WriteLayer(layer int, p *rtp.Packet) error {
-	if t.frames.encryptor != nil {
+	if t.frames.encrypts.Load() {
 		return errors.New("client: an end-to-end encrypted track takes whole frames: use WriteFrame")
 	}
 	return t.writePacket(layer, p)
@@ -150,17 +151,23 @@ func (t *LocalTrack) writePacket(layer int, p *rtp.Packet) error {
 			return fmt.Errorf("client: %s: %w", t.source, err)
 		}
 	}
-	if err := b.layers[layer].WriteRTP(&own); err != nil {
+	if err := b.layers[layer].WriteRTP(&own); err != nil && t.bound.Load() == b { // else its session has just ended
 		return fmt.Errorf("client: %s: %w", t.source, err)
 	}
 	return nil
 }
 
-// end lets go of the m-line, which the server offers inactive next.
-func (t *LocalTrack) end() {
+// unbind releases the track's m-section. Packets are dropped until it is bound again.
+func (t *LocalTrack) unbind() {
 	if b := t.bound.Swap(nil); b != nil {
 		b.owner.CompareAndSwap(t, nil)
 	}
+	t.wanted.Store(0)
+}
+
+// end ends the track for good.
+func (t *LocalTrack) end() {
+	t.unbind()
 	t.feedback.close()
 }
 

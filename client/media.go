@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -30,12 +31,11 @@ const queuedOffers = 4
 
 // media is the PeerConnection: it answers the server's offers, and knows which m-line carries what.
 type media struct {
-	c      *Client
-	api    *webrtc.API
-	pc     *webrtc.PeerConnection
-	mux    ice.UDPMux // nil without Config.Conn
-	offers *queue[*wire.Offer]
-	perc   *percSession // nil outside PERC meetings
+	session *session
+	api     *webrtc.API
+	pc      *webrtc.PeerConnection
+	offers  *queue[*wire.Offer]
+	perc    *percSession // nil outside PERC meetings
 	// negotiating is the goroutine that does; it ends before the rest is closed.
 	negotiating sync.WaitGroup
 
@@ -51,20 +51,21 @@ type media struct {
 	bound   map[string]*binding // of negotiate alone, by m-line
 	gaps    chan struct{}       // a slot misses packets
 	state   webrtc.PeerConnectionState
+	wasUp   bool          // state has been connected
 	changed chan struct{} // closed when state changes, and made anew
 }
 
-func newMedia(c *Client, perc *percSession) (*media, error) {
+func newMedia(owner *session, perc *percSession) (*media, error) {
 	m := &media{
-		c: c, perc: perc, began: time.Now(), offers: newQueue[*wire.Offer](queuedOffers), locals: map[wire.Source]*LocalTrack{}, slots: map[string]*slot{},
+		session: owner, perc: perc, began: time.Now(), offers: newQueue[*wire.Offer](queuedOffers), locals: map[wire.Source]*LocalTrack{}, slots: map[string]*slot{},
 		bound: map[string]*binding{}, gaps: make(chan struct{}, 1), checking: make(chan struct{}), dataOver: make(chan struct{}), changed: make(chan struct{}),
 	}
 	engine := &webrtc.MediaEngine{}
-	if err := register(engine, c.encryption != nil); err != nil {
+	if err := register(engine, owner.encryption != nil); err != nil {
 		return nil, fmt.Errorf("client: codecs: %w", err)
 	}
 	registry := &interceptor.Registry{}
-	if err := intercept(registry, pionLog{c.log}, !c.cfg.NoFeedback); err != nil {
+	if err := intercept(registry, pionLog{owner.log}, !owner.cfg.NoFeedback); err != nil {
 		return nil, fmt.Errorf("client: interceptors: %w", err)
 	}
 	if perc != nil {
@@ -76,8 +77,9 @@ func newMedia(c *Client, perc *percSession) (*media, error) {
 	}
 	m.api = webrtc.NewAPI(webrtc.WithMediaEngine(engine), webrtc.WithSettingEngine(s), webrtc.WithInterceptorRegistry(registry))
 	if m.pc, err = m.api.NewPeerConnection(webrtc.Configuration{}); err != nil {
-		return nil, fmt.Errorf("client: %w", errors.Join(err, m.closeMux()))
+		return nil, fmt.Errorf("client: %w", err)
 	}
+	m.pc.SCTP().Transport().ICETransport().OnSelectedCandidatePairChange(owner.path.selectPair)
 	m.pc.OnTrack(m.receive)
 	m.pc.OnDataChannel(m.receiveData)
 	m.pc.OnConnectionStateChange(m.changeState)
@@ -92,12 +94,12 @@ func newMedia(c *Client, perc *percSession) (*media, error) {
 
 func (m *media) settings() (webrtc.SettingEngine, error) {
 	var s webrtc.SettingEngine
-	s.LoggerFactory = pionLog{m.c.log}
+	s.LoggerFactory = pionLog{m.session.log}
 	s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4, webrtc.NetworkTypeUDP6})
 	s.SetIncludeLoopbackCandidate(true)
 	s.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
-	s.DisableActiveTCP(!m.c.cfg.TCP)
-	if m.c.cfg.TCP {
+	s.DisableActiveTCP(!m.session.cfg.TCP)
+	if m.session.cfg.TCP {
 		s.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeTCP4, webrtc.NetworkTypeTCP6})
 	}
 	// The agent would wait for better pairs that cannot come: the server's candidates are all in the offer.
@@ -114,7 +116,7 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 	if err := s.SetAnsweringDTLSRole(webrtc.DTLSRoleClient); err != nil {
 		return s, fmt.Errorf("client: %w", err)
 	}
-	profiles := m.c.cfg.Profiles
+	profiles := m.session.cfg.Profiles
 	if len(profiles) == 0 {
 		profiles = []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM, dtls.SRTP_AES128_CM_HMAC_SHA1_80}
 	}
@@ -122,28 +124,21 @@ func (m *media) settings() (webrtc.SettingEngine, error) {
 		profiles = []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM} // the outer layer of RFC 8723
 	}
 	s.SetSRTPProtectionProfiles(profiles...)
-	if conn := m.c.cfg.Conn; conn != nil {
-		m.mux = ice.NewUDPMuxDefault(ice.UDPMuxParams{UDPConn: conn, Logger: s.LoggerFactory.NewLogger("ice")})
-		s.SetICEUDPMux(m.mux)
+	if m.session.mux != nil {
+		s.SetICEUDPMux(m.session.mux)
 	}
+	s.SetICEBindingRequestHandler(new(nominations).follow)
 	return s, nil
-}
-
-func (m *media) closeMux() error {
-	if m.mux == nil {
-		return nil
-	}
-	return m.mux.Close()
 }
 
 // goes starts a goroutine of the client, unless it is too late. The lock is held.
 func (m *media) goes(f func()) {
 	if !m.closed {
-		m.c.work.Go(f)
+		m.session.work.Go(f)
 	}
 }
 
-// close ends the media. Nothing is started after it.
+// close ends the media and unbinds the local tracks. Nothing is started after it.
 func (m *media) close() error {
 	m.mu.Lock()
 	m.closed = true
@@ -151,15 +146,15 @@ func (m *media) close() error {
 	close(m.dataOver)
 	m.offers.close()
 	m.negotiating.Wait() // pion leaves an agent behind that is made while it closes
-	err := errors.Join(m.pc.GracefulClose(), m.closeMux())
+	for _, t := range m.localTracks() {
+		t.unbind()
+	}
+	err := m.pc.GracefulClose()
 	m.mu.Lock() // subscriptions may have been bound until now
-	slots, locals := maps.Clone(m.slots), maps.Clone(m.locals)
+	slots := maps.Clone(m.slots)
 	m.mu.Unlock()
 	for _, s := range slots {
 		s.end()
-	}
-	for _, t := range locals {
-		t.end()
 	}
 	return err
 }
@@ -167,6 +162,7 @@ func (m *media) close() error {
 func (m *media) changeState(st webrtc.PeerConnectionState) {
 	m.mu.Lock()
 	m.state = st
+	m.wasUp = m.wasUp || st == webrtc.PeerConnectionStateConnected
 	close(m.changed)
 	m.changed = make(chan struct{})
 	m.mu.Unlock()
@@ -178,8 +174,21 @@ func (m *media) changeState(st webrtc.PeerConnectionState) {
 		webrtc.PeerConnectionStateClosed:       wire.MediaClosed,
 	}
 	if to[st] != "" {
-		m.c.events.put(&Transport{State: to[st]})
+		m.session.events.put(&Transport{State: to[st]})
+		m.session.path.report(to[st])
 	}
+}
+
+func (m *media) everConnected() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.wasUp
+}
+
+func (m *media) isConnected() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.state == webrtc.PeerConnectionStateConnected
 }
 
 func (m *media) connected(ctx context.Context) error {
@@ -191,48 +200,58 @@ func (m *media) connected(ctx context.Context) error {
 		case webrtc.PeerConnectionStateConnected:
 			return nil
 		case webrtc.PeerConnectionStateFailed:
-			return errors.New("client: media connection failed (ICE or DTLS)")
+			if !m.session.cfg.Rejoin { // otherwise the session is about to end
+				return errMediaFailed
+			}
 		case webrtc.PeerConnectionStateClosed:
-			<-m.c.done
-			return m.c.err
+			<-m.session.done
+			return m.session.err
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 			return fmt.Errorf("client: media %s: %w", st, ctx.Err())
-		case <-m.c.done:
-			return m.c.err
+		case <-m.session.done:
+			return m.session.err
 		}
 	}
 }
 
-// add makes a track for a publication that is about to be announced: its offer may be quicker than the reply.
-func (m *media) add(p Publication) (*LocalTrack, error) {
-	t, err := newLocalTrack(p)
-	if err != nil {
-		return nil, err
-	}
-	if e := m.c.encryption; e != nil {
-		if p.Encrypted { // its payload would leave as it is, whatever the status says
-			return nil, errors.New("client: Publication.Encrypted and Config.E2EE exclude each other")
+// add registers a track before it is announced, because its offer may precede the reply.
+func (m *media) add(t *LocalTrack) error {
+	var encryptor *e2ee.Encryptor
+	if e := m.session.encryption; e != nil {
+		if t.publication.Encrypted { // its payload would leave as it is, whatever the status says
+			return errors.New("client: Publication.Encrypted and Config.E2EE exclude each other")
 		}
-		if t.frames.encryptor = e2ee.NewEncryptor(e.session, p.Source); t.frames.encryptor == nil {
-			return nil, fmt.Errorf("client: source %q cannot be encrypted", p.Source)
+		if encryptor = e2ee.NewEncryptor(e.group, t.source); encryptor == nil {
+			return fmt.Errorf("client: source %q cannot be encrypted", t.source)
 		}
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.closed {
-		return nil, ErrClosed
-	}
-	if m.locals[p.Source] != nil {
-		return nil, fmt.Errorf("client: %s is already published", p.Source)
-	}
+	t.frames.mu.Lock()
+	t.frames.encryptor = encryptor
+	t.frames.encrypts.Store(encryptor != nil)
 	if m.perc != nil {
 		t.frames.overhead = inner.MaxOverhead
 	}
-	m.locals[p.Source] = t
-	return t, nil
+	t.frames.mu.Unlock()
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return ErrClosed
+	}
+	if m.locals[t.source] != nil {
+		return fmt.Errorf("client: %s is already published", t.source)
+	}
+	m.locals[t.source] = t
+	return nil
+}
+
+func (m *media) localTracks() []*LocalTrack {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Values(m.locals))
 }
 
 func (m *media) remove(t *LocalTrack) {
@@ -274,12 +293,12 @@ func (m *media) negotiate(ctx context.Context) {
 		err := m.answer(ctx, o)
 		var refused *wire.Error
 		switch {
-		case err == nil, ctx.Err() != nil:
+		case err == nil, ctx.Err() != nil, m.session.link.ended() != nil:
 		case errors.As(err, &refused) && (refused.Code == wire.StaleOffer || refused.Code == wire.SessionGone):
-			m.c.log.Info("client: stale answer rejected", slog.Int("offer", o.Number), slog.Any("error", err))
+			m.session.log.Info("client: stale answer rejected", slog.Int("offer", o.Number), slog.Any("error", err))
 		default: // without an answer the server has nothing more to say
-			m.c.log.Error("client: negotiation failed", slog.Int("offer", o.Number), slog.Any("error", err))
-			m.c.link.abort(fmt.Errorf("client: offer %d: %w", o.Number, err), true)
+			m.session.log.Error("client: negotiation failed", slog.Int("offer", o.Number), slog.Any("error", err))
+			m.session.link.abort(fmt.Errorf("%w: offer %d: %w", errMediaFailed, o.Number, err), true)
 		}
 	}
 }
@@ -308,7 +327,7 @@ func (m *media) answer(ctx context.Context, o *wire.Offer) error {
 		return fmt.Errorf("set local description: %w", err)
 	}
 	// Candidates are not waited for: the server sends to where authenticated checks come from (decision 4).
-	_, err = request[*wire.AnswerOK](ctx, m.c, &wire.Answer{Number: o.Number, SDP: onlySending(answer.SDP)})
+	_, err = requestOn[*wire.AnswerOK](ctx, m.session, &wire.Answer{Number: o.Number, SDP: onlySending(answer.SDP)})
 	return err
 }
 
@@ -404,7 +423,11 @@ func (m *media) bind(list []wire.Slot) {
 
 // WriteRTCP sends RTCP packets built by the caller.
 func (c *Client) WriteRTCP(packets ...rtcp.Packet) error {
-	if err := c.media.pc.WriteRTCP(packets); err != nil {
+	return c.session().media.writeRTCP(packets...)
+}
+
+func (m *media) writeRTCP(packets ...rtcp.Packet) error {
+	if err := m.pc.WriteRTCP(packets); err != nil {
 		return fmt.Errorf("client: %w", err)
 	}
 	return nil
@@ -413,10 +436,11 @@ func (c *Client) WriteRTCP(packets ...rtcp.Packet) error {
 // Slots returns the SSRC of each m-section in which the server may send, keyed by MID. A slot's
 // SSRC changes only in PERC meetings. Slots may be added later.
 func (c *Client) Slots() map[string]uint32 {
-	c.media.mu.Lock()
-	defer c.media.mu.Unlock()
+	m := c.session().media
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	out := map[string]uint32{}
-	for mid, s := range c.media.slots {
+	for mid, s := range m.slots {
 		if ssrc := s.ssrc.Load(); ssrc != 0 {
 			out[mid] = ssrc
 		}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -20,7 +21,7 @@ const maxBody = 64 << 10
 // OpenMeeting creates a room. The bearer is the owner token or a token issued by the admin API. It
 // may be empty if the server trusts loopback clients and the caller is one.
 func OpenMeeting(ctx context.Context, server string, cfg *tls.Config, bearer string) (wire.Meeting, error) {
-	transport := &http.Transport{TLSClientConfig: cfg}
+	transport := &http.Transport{TLSClientConfig: cfg, DialContext: newDialer().dial}
 	defer transport.CloseIdleConnections()
 	var m wire.Meeting
 	err := post(ctx, &http.Client{Transport: transport}, strings.TrimSuffix(server, "/")+"/api/v1/meetings", bearer, wire.MeetingRequest{}, &m)
@@ -29,18 +30,23 @@ func OpenMeeting(ctx context.Context, server string, cfg *tls.Config, bearer str
 
 // FindRoom resolves a short meeting code to a room ID.
 func FindRoom(ctx context.Context, server string, cfg *tls.Config, code string) (string, error) {
-	transport := &http.Transport{TLSClientConfig: cfg}
+	transport := &http.Transport{TLSClientConfig: cfg, DialContext: newDialer().dial}
 	defer transport.CloseIdleConnections()
 	var found wire.FindReply
 	err := post(ctx, &http.Client{Transport: transport}, strings.TrimSuffix(server, "/")+"/api/v1/codes", "", wire.FindRequest{Code: code}, &found)
 	return found.Room, err
 }
 
-func (c *Client) joinToken(ctx context.Context) (wire.TokenReply, error) {
+// joinToken returns Config.Token, or else requests a token.
+func (s *session) joinToken(ctx context.Context) (string, error) {
+	if s.cfg.Token != "" {
+		return s.cfg.Token, nil
+	}
+	defer s.http.CloseIdleConnections() // the server need not hold it: the WebSocket has its own
 	var t wire.TokenReply
-	path := c.base.String() + "/api/v1/meetings/" + url.PathEscape(c.cfg.Room) + "/token"
-	err := post(ctx, c.http, path, "", wire.TokenRequest{HostToken: c.cfg.HostToken, Role: c.cfg.Role}, &t)
-	return t, err
+	path := s.base.String() + "/api/v1/meetings/" + url.PathEscape(s.cfg.Room) + "/token"
+	err := post(ctx, s.http, path, "", wire.TokenRequest{HostToken: s.cfg.HostToken, Role: s.cfg.Role}, &t)
+	return t.Token, err
 }
 
 func post(ctx context.Context, client *http.Client, target, bearer string, body, out any) error {
@@ -66,9 +72,8 @@ func post(ctx context.Context, client *http.Client, target, bearer string, body,
 		return fmt.Errorf("client: read response from %s: %w", r.URL.Path, err)
 	}
 	if resp.StatusCode >= 400 {
-		var refusal wire.HTTPError
-		if json.Unmarshal(answer, &refusal) == nil && refusal.Error.Code != "" {
-			return fmt.Errorf("client: %w", &refusal.Error)
+		if refused := parseRefusal(resp.Header, answer); refused != nil {
+			return fmt.Errorf("client: %w", refused)
 		}
 		return fmt.Errorf("client: %s returned %s", r.URL.Path, resp.Status)
 	}
@@ -76,4 +81,21 @@ func post(ctx context.Context, client *http.Client, target, bearer string, body,
 		return fmt.Errorf("client: decode response from %s: %w", r.URL.Path, err)
 	}
 	return nil
+}
+
+// parseRefusal returns the *wire.Error in the body of an HTTP response, or nil if there is none.
+// The Retry-After header applies if the error names no delay, and alone stands for "too_many".
+func parseRefusal(header http.Header, body []byte) error {
+	var parsed wire.HTTPError
+	seconds, _ := strconv.ParseUint(header.Get("Retry-After"), 10, 16)
+	if json.Unmarshal(body, &parsed) != nil || parsed.Error.Code == "" {
+		if seconds == 0 {
+			return nil
+		}
+		parsed.Error = wire.Error{Code: wire.TooMany, Message: "the server is unavailable"}
+	}
+	if parsed.Error.RetryAfterMs == 0 {
+		parsed.Error.RetryAfterMs = int(seconds) * 1000
+	}
+	return &parsed.Error
 }

@@ -90,7 +90,7 @@ func (p *percSession) refreshKey(ctx context.Context) error {
 
 // followKeys keeps the key current until ctx ends. It ends the session if the KMS has revoked the
 // user's access.
-func (p *percSession) followKeys(ctx context.Context, c *Client) {
+func (p *percSession) followKeys(ctx context.Context, s *session) {
 	defer p.ring.Erase()
 	poll, spacing := time.NewTicker(keyPollInterval), time.NewTicker(keyPollSpacing)
 	defer poll.Stop()
@@ -105,11 +105,11 @@ func (p *percSession) followKeys(ctx context.Context, c *Client) {
 		}
 		err := p.refreshKey(ctx)
 		if errors.Is(err, &kmswire.Error{Status: kmswire.StatusForbidden}) {
-			c.link.abort(fmt.Errorf("%w: %w", ErrRemoved, err), true)
+			s.link.abort(fmt.Errorf("%w: %w", ErrRemoved, err), true)
 			return
 		}
 		if err != nil && !failing && ctx.Err() == nil {
-			c.log.Warn("client: PERC key refresh failed, retrying", slog.Any("error", err))
+			s.log.Warn("client: PERC key refresh failed, retrying", slog.Any("error", err))
 		}
 		failing = err != nil
 	}

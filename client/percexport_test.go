@@ -7,7 +7,7 @@ import (
 )
 
 func (c *Client) percWriterOf(ssrc uint32) *percWriter {
-	w, _ := c.media.perc.writers.Load(ssrc)
+	w, _ := c.session().media.perc.writers.Load(ssrc)
 	return w.(*percWriter)
 }
 

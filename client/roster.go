@@ -204,16 +204,16 @@ func (r *roster) takeFresh() []string {
 }
 
 // subscribeAll subscribes to whatever comes: tracks that come while a request is under way go into the next one.
-func (c *Client) subscribeAll(ctx context.Context) {
+func (s *session) subscribeAll(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.room.wake:
+		case <-s.room.wake:
 		}
-		if fresh := c.room.takeFresh(); len(fresh) > 0 {
-			if _, err := c.Subscribe(ctx, fresh...); err != nil && ctx.Err() == nil {
-				c.log.Warn("client: automatic subscribe failed", slog.Any("error", err), slog.Int("tracks", len(fresh)))
+		for fresh := range slices.Chunk(s.room.takeFresh(), wire.MaxTracks) {
+			if _, err := requestOn[*wire.SubscribeOK](ctx, s, &wire.Subscribe{Tracks: fresh}); err != nil && ctx.Err() == nil {
+				s.log.Warn("client: automatic subscribe failed", slog.Any("error", err), slog.Int("tracks", len(fresh)))
 			}
 		}
 	}

@@ -56,7 +56,7 @@ func (s *Stream) SSRC() uint32 { return s.slot.ssrc.Load() }
 
 // RequestKeyFrame sends a picture loss indication (RFC 4585 §6.3.1).
 func (s *Stream) RequestKeyFrame() error {
-	return s.slot.m.c.WriteRTCP(&rtcp.PictureLossIndication{MediaSSRC: s.SSRC()})
+	return s.slot.m.writeRTCP(&rtcp.PictureLossIndication{MediaSSRC: s.SSRC()})
 }
 
 // Times and numbers of packets that come before the event that says what they are.
@@ -105,7 +105,7 @@ func (s *slot) bind(to wire.Slot) {
 		s.early = nil
 		return
 	}
-	track, ok := s.m.c.room.track(to.Track)
+	track, ok := s.m.session.room.track(to.Track)
 	if !ok {
 		track.ID = to.Track
 	}
@@ -116,7 +116,7 @@ func (s *slot) bind(to wire.Slot) {
 		}
 	}
 	s.early = nil
-	s.m.c.streams.put(s.stream)
+	s.m.session.streams.put(s.stream)
 }
 
 func (s *slot) end() {
@@ -169,7 +169,7 @@ const hopeless = 100
 
 // read takes packets until the slot is closed.
 func (s *slot) read(track *webrtc.TrackRemote) {
-	if track.Kind() == webrtc.RTPCodecTypeVideo && !s.m.c.cfg.NoFeedback {
+	if track.Kind() == webrtc.RTPCodecTypeVideo && !s.m.session.cfg.NoFeedback {
 		s.mu.Lock()
 		s.nack = new(irtcp.NACKGenerator)
 		s.mu.Unlock()
@@ -246,9 +246,9 @@ func (s *slot) ask(seqs []uint16) (next int64) {
 	next = s.nack.Next()
 	s.mu.Unlock()
 	if len(seqs) > 0 {
-		err := s.m.c.WriteRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc.Load(), Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
+		err := s.m.writeRTCP(&rtcp.TransportLayerNack{MediaSSRC: s.ssrc.Load(), Nacks: rtcp.NackPairsFromSequenceNumbers(seqs)})
 		if err != nil {
-			s.m.c.log.Debug("client: sending NACK failed", slog.Any("error", err))
+			s.m.session.log.Debug("client: sending NACK failed", slog.Any("error", err))
 		}
 	}
 	return next

@@ -62,6 +62,10 @@ func (a *Assembler) Add(out []Frame, p Packet) []Frame {
 	if a.buffered == nil {
 		a.buffered, a.next = map[uint16]Packet{}, p.SequenceNumber
 	}
+	if int16(p.SequenceNumber-a.next) >= maxBuffered { // as after a takeover: the gap cannot be repaired
+		clear(a.buffered)
+		a.next, a.partial, a.lost = p.SequenceNumber, nil, true
+	}
 	if int16(p.SequenceNumber-a.next) >= 0 {
 		a.buffered[p.SequenceNumber] = p
 	}

@@ -1,0 +1,257 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const (
+	firstDelay   = 50 * time.Millisecond // before the second attempt; the first is made at once
+	longestDelay = 2 * time.Second
+
+	// A resume attempt that times out doubles the timeout of the next.
+	firstResumeTimeout   = 3 * time.Second
+	longestResumeTimeout = 12 * time.Second
+	// redialStagger is the time after which a resume starts another WebSocket handshake beside a
+	// pending one, whose node may have accepted the connection but be stopped.
+	redialStagger = 400 * time.Millisecond
+	maxRedials    = 3
+
+	// A join refused with a delay below briefDelay is retried for briefRetryWindow.
+	briefDelay       = time.Second
+	briefRetryWindow = 10 * time.Second
+
+	lobbyPingInterval = 10 * time.Second
+)
+
+// backoff spaces the attempts to reach the server. The zero value is ready.
+type backoff struct{ delay time.Duration }
+
+// wait sleeps after an attempt that failed with err, at least for as long as the server asked. It
+// reports whether the context is still live.
+func (b *backoff) wait(ctx context.Context, err error) bool {
+	b.delay = min(max(2*b.delay, firstDelay), longestDelay)
+	delay := max(b.delay, retryAfter(err))
+	timer := time.NewTimer(delay + rand.N(delay/4)) // so that a node's clients do not return in step
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// retryAfter returns the delay that a refusal asks for, or 0.
+func retryAfter(err error) time.Duration {
+	if refused, ok := errors.AsType[*wire.Error](err); ok {
+		return time.Duration(refused.RetryAfterMs) * time.Millisecond
+	}
+	return 0
+}
+
+// isTemporary reports whether a join or resume that failed with err may succeed later.
+func isTemporary(err error) bool {
+	if refused, ok := errors.AsType[*wire.Error](err); ok {
+		return refused.RetryAfterMs > 0 || refused.Code == wire.Internal || refused.Code == wire.RateLimited || refused.Code == wire.TooMany
+	}
+	return !errors.Is(err, ErrTurnedAway) && !errors.Is(err, ErrWeakEncryption)
+}
+
+// isBrief reports whether err only means that the meeting is changing nodes.
+func isBrief(err error) bool {
+	delay := retryAfter(err)
+	return delay > 0 && delay < briefDelay && !errors.Is(err, &wire.Error{Code: wire.RateLimited}) ||
+		websocket.CloseStatus(err) == websocket.StatusServiceRestart
+}
+
+// open connects and joins, through the lobby if Config.Knock allows. A client that loses its
+// connection in the lobby knocks again.
+func (l *link) open(ctx context.Context, r wire.Join) (*wire.JoinOK, error) {
+	var retries backoff
+	deadline, inLobby := time.Now().Add(briefRetryWindow), false
+	for {
+		joined, knocked, err := l.tryJoin(ctx, &r)
+		if err == nil {
+			l.sessionID, l.secret = joined.Session, joined.ResumeToken
+			l.window = time.Duration(joined.ResumeWindowMs) * time.Millisecond
+			l.beat = cmp.Or(time.Duration(joined.HeartbeatMs)*time.Millisecond, 10*time.Second)
+			return joined, nil
+		}
+		if knocked {
+			retries, deadline, inLobby = backoff{}, time.Now().Add(rejoinWindow), true
+		}
+		retry := isBrief(err) || inLobby && isTemporary(err)
+		if !retry || time.Now().After(deadline) || !retries.wait(ctx, err) {
+			return nil, err
+		}
+	}
+}
+
+// tryJoin joins over one connection, and reports whether it had a place in the lobby. It stores the
+// rejoin token of an admission in r.
+func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knocked bool, err error) {
+	if r.Token, err = l.session.joinToken(ctx); err != nil {
+		return nil, false, err
+	}
+	conn, err := l.dial(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	defer func() {
+		if err != nil {
+			_ = conn.CloseNow()
+		}
+	}()
+	reply, err := l.first(ctx, conn, r)
+	if l.session.cfg.Knock && errors.Is(err, &wire.Error{Code: wire.InLobby}) {
+		if _, err := l.first(ctx, conn, &wire.Knock{Version: wire.Version, Token: r.Token, Name: r.Name}); err != nil {
+			return nil, false, err
+		}
+		knocked = true
+		if r.Pass, err = awaitAdmission(ctx, conn); err != nil {
+			return nil, true, err
+		}
+		if r.Token, err = l.session.joinToken(ctx); err != nil { // the first one may have expired
+			return nil, true, err
+		}
+		reply, err = l.first(ctx, conn, r)
+	}
+	if err != nil {
+		return nil, knocked, err
+	}
+	joined, ok := reply.(*wire.JoinOK)
+	if !ok {
+		return nil, knocked, fmt.Errorf("client: join: unexpected reply %s", reply.Kind())
+	}
+	l.conn = conn
+	return joined, knocked, nil
+}
+
+// awaitAdmission waits in the lobby for a host's decision and returns the rejoin token.
+func awaitAdmission(ctx context.Context, conn *websocket.Conn) (pass string, err error) {
+	var pinging sync.WaitGroup
+	defer pinging.Wait()
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	pinging.Go(func() { closeIfSilent(waiting, conn) })
+	for {
+		_, text, err := conn.Read(ctx)
+		if err != nil {
+			return "", fmt.Errorf("client: wait in lobby: %w", err)
+		}
+		f, err := wire.DecodeServer(text)
+		if err != nil {
+			return "", fmt.Errorf("client: wait in lobby: %w", err)
+		}
+		switch e, ok := f.Event.(*wire.Lobby); {
+		case !ok || e.State == wire.LobbyWaiting:
+		case e.State == wire.LobbyAdmitted:
+			return e.Pass, nil
+		default:
+			return "", fmt.Errorf("%w: %s", ErrTurnedAway, e.State)
+		}
+	}
+}
+
+// closeIfSilent sends WebSocket pings until the context ends, and closes a connection that does
+// not answer.
+func closeIfSilent(ctx context.Context, conn *websocket.Conn) {
+	ticker := time.NewTicker(lobbyPingInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		timed, cancel := context.WithTimeout(ctx, lobbyPingInterval)
+		if err := conn.Ping(timed); err != nil && ctx.Err() == nil {
+			_ = conn.CloseNow()
+		}
+		cancel()
+	}
+}
+
+func (l *link) dial(ctx context.Context) (*websocket.Conn, error) {
+	conn, resp, err := websocket.Dial(ctx, l.session.base.String()+"/ws", &websocket.DialOptions{
+		HTTPClient: l.session.http, Subprotocols: []string{wire.Subprotocol},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("client: connect: %w", cmp.Or(handshakeRefusal(resp), err))
+	}
+	conn.SetReadLimit(maxServerFrame)
+	return conn, nil
+}
+
+// handshakeRefusal returns the error in the response to a WebSocket handshake, or nil.
+func handshakeRefusal(resp *http.Response) error {
+	if resp == nil || resp.Body == nil {
+		return nil
+	}
+	body, _ := io.ReadAll(resp.Body) // the library has buffered it
+	return parseRefusal(resp.Header, body)
+}
+
+// resume reconnects until the server has reattached the session or no longer keeps it.
+func (l *link) resume(ctx context.Context) (attempts int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, l.window)
+	defer cancel()
+	var retries backoff
+	for timeout := firstResumeTimeout; ; {
+		attempts++
+		conn, err := l.tryResume(ctx, timeout)
+		if err == nil {
+			l.session.counters.resumes.Add(1)
+			l.session.events.put(&Resumed{Attempts: attempts})
+			l.resend(conn)
+			if l.ended() != nil { // aborted while there was no connection to close
+				_ = conn.CloseNow()
+			}
+			return attempts, nil
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			timeout = min(2*timeout, longestResumeTimeout)
+		}
+		if end := l.ended(); end != nil {
+			return attempts, end
+		}
+		if !isTemporary(err) || !retries.wait(ctx, err) {
+			return attempts, fmt.Errorf("%w: %w", ErrSeatLost, err)
+		}
+	}
+}
+
+// tryResume makes one attempt. Only the handshakes overlap: a second resume request would take the
+// session from the first.
+func (l *link) tryResume(ctx context.Context, timeout time.Duration) (*websocket.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := race(ctx, maxRedials, redialStagger, false, func(ctx context.Context, _ int) (*websocket.Conn, error) {
+		l.session.dialer.rotate()
+		return l.dial(ctx)
+	}, (*websocket.Conn).CloseNow)
+	l.session.http.CloseIdleConnections() // cancels the dials that lost
+	if err != nil {
+		return nil, err
+	}
+	_, err = l.first(ctx, conn, &wire.Resume{
+		Version: wire.Version, Session: l.sessionID, ResumeToken: l.secret, LastSeq: l.lastSeq.Load(),
+	})
+	if err != nil {
+		_ = conn.CloseNow()
+		return nil, err
+	}
+	return conn, nil
+}
