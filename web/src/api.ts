@@ -74,13 +74,14 @@ async function post<T>(path: string, body: object, bearer?: string, refused: Ref
     return post(path, body, bearer, { authorization: who['authorization'] ?? '', nonce: response.headers.get('dpop-nonce') ?? '' });
   }
   const error = (parsed as Partial<HTTPError> | null)?.error;
-  if (error?.code) throw new Failure(error.code, error.message, error.retryAfterMs ?? 0);
+  const retryAfterMs = error?.retryAfterMs || Number(response.headers.get('retry-after')) * 1000 || 0;
+  if (error?.code) throw new Failure(error.code, error.message, retryAfterMs);
   if (response.status === 401) throw new Failure('unauthorized');
   if (response.status === 403) throw new Failure('forbidden');
   if (response.status === 404) throw new Failure('not_found');
-  if (response.status === 429) throw new Failure('rate_limited');
+  if (response.status === 429) throw new Failure('rate_limited', '', retryAfterMs);
   // Nothing sensible behind the listener yet or any more: the same as no network.
-  throw new Failure(response.status >= 502 ? 'network' : 'internal', `status ${response.status}`);
+  throw new Failure(response.status >= 502 ? 'network' : 'internal', `status ${response.status}`, retryAfterMs);
 }
 
 export function openMeeting(ownerToken?: string, request: MeetingRequest = {}): Promise<Meeting> {

@@ -174,7 +174,7 @@ export class App {
     remember('name', name.trim());
     this.store.dispatch({ type: 'busy', busy: 'joining' });
     try {
-      await this.room.enter();
+      await this.room.enter(true);
     } catch (e) {
       trace('join failed', failureOf(e).code);
       const { code, problem } = failureOf(e);
@@ -191,7 +191,7 @@ export class App {
     this.store.dispatch({ type: 'over', over: 'left' });
   }
 
-  /** Gives up the wait in the lobby; the preview page stays. */
+  /** Stops waiting in the lobby or for an overloaded server; the preview page stays. */
   stopWaiting(): void {
     this.room.leave();
     this.store.dispatch({ type: 'problem', code: '' });

@@ -34,6 +34,8 @@ export function testHandle(app: App) {
     },
     /** The last things that happened, one a line. */
     get log() { return traced(); },
+    /** Counts of offers, resumes and rejoins. */
+    get stats() { return room.stats; },
 
     goTo: (link: string) => app.meetings.goTo(link),
     schedule: (...what: Parameters<App['meetings']['schedule']>) => app.meetings.schedule(...what),

@@ -3,7 +3,7 @@
 // of the meeting, which tells it nothing.
 
 import { Failure, failureOf } from './api';
-import { backoff } from './signaling';
+import { isTemporary, reconnectDelay } from './signaling';
 import { trace } from './trace';
 import { protocolVersion, subprotocol } from './wire';
 import type { LobbyEvent, WireError } from './wire';
@@ -16,6 +16,7 @@ export interface LobbyHooks {
 }
 
 const pingEveryMs = 10_000;
+const openTimeoutMs = 4000;
 const triesAtMost = 100; // in a row without an answer: some minutes
 
 export class Lobby {
@@ -26,6 +27,7 @@ export class Lobby {
   private settle: { resolve(pass: string): void; reject(failure: Failure): void } = { resolve() {}, reject() {} };
   private socket: WebSocket | null = null;
   private timer: ReturnType<typeof setTimeout> | undefined;
+  private openTimer: ReturnType<typeof setTimeout> | undefined;
   private ended = false;
   private tries = 0;
   private heard = true;
@@ -58,9 +60,13 @@ export class Lobby {
     if (this.ended) return;
     const socket = new WebSocket(this.url, subprotocol);
     this.socket = socket;
-    socket.onopen = () => socket.send(JSON.stringify({ id: 1, type: 'knock', version: protocolVersion, token, name: this.name }));
+    socket.onopen = () => {
+      clearTimeout(this.openTimer);
+      socket.send(JSON.stringify({ id: 1, type: 'knock', version: protocolVersion, token, name: this.name }));
+    };
     socket.onmessage = (message) => this.receive(JSON.parse(String(message.data)));
     socket.onclose = () => this.again(new Failure('network'));
+    this.openTimer = setTimeout(() => this.again(new Failure('network')), openTimeoutMs);
     this.heard = true;
     this.beat(socket, 2);
   }
@@ -91,8 +97,8 @@ export class Lobby {
     if (this.ended) return;
     this.drop();
     if (failure.code === 'conflict') return this.end(''); // there is no lobby any more
-    if ((failure.code !== 'network' && failure.retryAfterMs === 0) || this.tries >= triesAtMost) return this.end(failure);
-    this.timer = setTimeout(() => void this.knock(), Math.max(failure.retryAfterMs, backoff(this.tries++, Math.random)));
+    if (!isTemporary(failure) || this.tries >= triesAtMost) return this.end(failure);
+    this.timer = setTimeout(() => void this.knock(), Math.max(failure.retryAfterMs, reconnectDelay(this.tries++, Math.random)));
   }
 
   private end(how: string | Failure): void {
@@ -104,6 +110,7 @@ export class Lobby {
   }
 
   private drop(): void {
+    clearTimeout(this.openTimer);
     clearTimeout(this.timer);
     const socket = this.socket;
     this.socket = null;

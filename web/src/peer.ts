@@ -6,6 +6,7 @@
 import type { FrameCrypto } from './e2ee/frames';
 import { frameCryptoConfiguration } from './e2ee/transform';
 import { layersFor } from './encodings';
+import { ServerAddressWatch } from './serveraddress';
 import { trace } from './trace';
 import type { ICEServer, OfferEvent, Source } from './wire';
 
@@ -17,6 +18,10 @@ export interface PeerHooks {
   /** Receivers may have come or gone. */
   changed(): void;
   iceState(state: RTCIceConnectionState): void;
+  /** Media has moved to another address of the server, as after a takeover. */
+  serverMoved(): void;
+  /** DTLS has failed, which no ICE restart repairs. */
+  failed(): void;
   /** Encrypts and decrypts the frames; undefined in a session without end-to-end encryption. */
   frames?: FrameCrypto | undefined;
 }
@@ -27,6 +32,7 @@ export class Peer {
   private readonly stream = new MediaStream(); // one stream for all: the browser keeps its tracks in sync
   private readonly sections = new Map<Source, { mid: string; track: string }>(); // what the server wants, by the source
   private readonly wanted = new Map<string, number>(); // layers of an own track that are of use to anybody
+  private readonly serverAddress: ServerAddressWatch;
   private chain: Promise<unknown> = Promise.resolve();
   private end = () => {};
   private readonly ended = new Promise<void>((resolve) => { this.end = resolve; }); // closed
@@ -34,12 +40,17 @@ export class Peer {
   constructor(iceServers: ICEServer[], hooks: PeerHooks) {
     this.hooks = hooks;
     this.pc = new RTCPeerConnection({ iceServers, bundlePolicy: 'max-bundle', rtcpMuxPolicy: 'require', ...(hooks.frames && frameCryptoConfiguration) });
+    this.serverAddress = new ServerAddressWatch(this.pc, () => hooks.serverMoved());
     this.pc.oniceconnectionstatechange = () => {
+      if (this.pc.iceConnectionState === 'connected') this.serverAddress.start();
       trace('ice', this.pc.iceConnectionState);
       hooks.iceState(this.pc.iceConnectionState);
     };
     this.pc.ontrack = ({ receiver, transceiver }) => hooks.frames?.attachReceiver(receiver, transceiver.mid ?? '');
-    this.pc.onconnectionstatechange = () => trace('connection', this.pc.connectionState);
+    this.pc.onconnectionstatechange = () => {
+      trace('connection', this.pc.connectionState);
+      if (this.pc.getReceivers()[0]?.transport?.state === 'failed') hooks.failed();
+    };
   }
 
   /** Takes an offer and makes the answer to it; '' once the connection is closed. */
@@ -105,6 +116,7 @@ export class Peer {
   close(): void {
     this.pc.oniceconnectionstatechange = null;
     this.pc.onconnectionstatechange = null;
+    this.serverAddress.stop();
     this.pc.close();
     this.end();
   }

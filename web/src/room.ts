@@ -14,7 +14,7 @@ import { Lobby } from './lobby';
 import { Peer } from './peer';
 import type { Publishing } from './publishing';
 import { Recovery } from './recovery';
-import { Signaling, backoff } from './signaling';
+import { Signaling, backoff, reconnectDelay } from './signaling';
 import type { Fields, Lost, RequestType } from './signaling';
 import { isPerson, wantedTracks } from './state';
 import type { Action, OwnSource, Over, State } from './state';
@@ -53,6 +53,25 @@ const final: ReadonlySet<string> = new Set([
   'e2ee_unsupported', 'e2ee_downgrade',
 ]);
 
+const maxBriefRetries = 6;
+const resumeGraceMs = 1500; // a resume that is quicker than this is not shown
+const serverMovedProbeMs = 500;
+
+/** Counts of a client's negotiations and recoveries. */
+export interface RecoveryStats {
+  /** SDP offers received, including the first of each session. */
+  readonly offers: number;
+  /** Times that the WebSocket was replaced within a session. */
+  readonly resumes: number;
+  /** Times that a lost session was replaced with a new one. */
+  readonly rejoins: number;
+}
+
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+// A delay below one second means that the meeting is changing nodes.
+const isBrief = ({ code, retryAfterMs }: Failure) => retryAfterMs > 0 && retryAfterMs < 1000 && code !== 'rate_limited';
+const isOverload = ({ code, retryAfterMs }: Failure) => retryAfterMs >= 1000 && ['unavailable', 'too_many', 'network'].includes(code);
+
 export class Room {
   private readonly store: Store<State, Action>;
   private readonly publishing: Publishing;
@@ -69,6 +88,8 @@ export class Room {
   private sizes: ReadonlyMap<string, Shown> = new Map(); // of tiles, by their keys
   private subscribed = new Set<string>();
   private inVain = 0; // seats since there was sound and picture
+  private readonly counts = { offers: 0, resumes: 0, rejoins: 0 };
+  private resumeGrace: ReturnType<typeof setTimeout> | undefined;
   private stay = 0; // counts up when a stay ends, so that what is late for it is noticed
 
   constructor(store: Store<State, Action>, publishing: Publishing, sinks: AudioSinks, entry: Room['entry'], hooks: RoomHooks) {
@@ -83,20 +104,43 @@ export class Room {
     return this.peerNow;
   }
 
-  /** Takes a seat, if need be after a wait in the lobby. Fails with a Failure if the server, a host or the network refuses, `interrupted` if one leaves meanwhile. */
-  async enter(): Promise<void> {
+  /** How many offers, resumes and rejoins this client has seen. */
+  get stats(): RecoveryStats {
+    return { ...this.counts };
+  }
+
+  /**
+   * Joins, if necessary after a wait in the lobby. Rejects with a Failure if the server, a host or
+   * the network refuses, and with `interrupted` if the participant leaves meanwhile. A refusal
+   * during a takeover is retried. With `awaitCapacity`, so is one by an overloaded server.
+   */
+  async enter(awaitCapacity = false): Promise<void> {
     const stay = this.stay;
     const { room } = this.store.get();
-    for (let pass = this.entry.pass(room); ; ) {
+    for (let pass = this.entry.pass(room), briefRetries = 0; ; ) {
       try {
         return await this.sit(pass);
       } catch (e) {
-        if (stay !== this.stay) throw new Failure('interrupted'); // whatever became of it: nobody waits for it any more
-        if (failureOf(e).code !== 'lobby') throw e;
+        if (stay !== this.stay) throw new Failure('interrupted');
+        const failure = failureOf(e);
+        if (failure.code === 'lobby') pass = await this.knock();
+        else if (isBrief(failure) && briefRetries++ < maxBriefRetries) await sleep(Math.max(failure.retryAfterMs, reconnectDelay(briefRetries, Math.random)));
+        else if (awaitCapacity && isOverload(failure)) await this.countDown(failure.retryAfterMs);
+        else throw e;
       }
-      pass = await this.knock();
       if (stay !== this.stay) throw new Failure('interrupted');
     }
+  }
+
+  // Waits as long as an overloaded server has asked, and shows the remaining time.
+  private async countDown(ms: number): Promise<void> {
+    const stay = this.stay;
+    const until = Date.now() + ms * (1 + 0.2 * Math.random());
+    for (let left = until - Date.now(); left > 0 && stay === this.stay; left = until - Date.now()) {
+      this.store.dispatch({ type: 'retryIn', seconds: Math.ceil(left / 1000) });
+      await sleep(left % 1000 || 1000);
+    }
+    if (stay === this.stay) this.store.dispatch({ type: 'retryIn', seconds: 0 });
   }
 
   private async knock(): Promise<string> {
@@ -278,6 +322,8 @@ export class Room {
       modeFor: (source) => this.publishing.modeFor(source),
       changed: () => this.receiversChanged(peer),
       iceState: (state) => this.peerNow === peer && recovery.ice(state),
+      serverMoved: () => signaling.probe(serverMovedProbeMs),
+      failed: () => recovery.server('failed'),
     });
     this.recovery = recovery;
     this.peerNow = peer;
@@ -315,6 +361,7 @@ export class Room {
     this.encryption?.handle(e);
     switch (e.type) {
       case 'offer':
+        this.counts.offers++;
         void this.answer(e);
         return;
       case 'media':
@@ -461,8 +508,15 @@ export class Room {
   }
 
   private status(status: 'open' | 'resuming'): void {
-    this.store.dispatch({ type: 'link', link: status });
-    if (status === 'open') this.hooks.back();
+    clearTimeout(this.resumeGrace);
+    if (status === 'resuming') {
+      this.resumeGrace = setTimeout(() => this.store.dispatch({ type: 'link', link: 'resuming' }), resumeGraceMs);
+      return;
+    }
+    this.counts.resumes++;
+    if (this.store.get().link !== 'resuming') return;
+    this.store.dispatch({ type: 'link', link: 'open' });
+    this.hooks.back();
   }
 
   private lost(why: Lost): void {
@@ -494,12 +548,12 @@ export class Room {
     if (link !== 'closing') this.store.dispatch({ type: 'link', link: 'rejoining' });
     if (media !== 'blocked') this.store.dispatch({ type: 'media', media: 'connecting' }); // else what is said about that stays
     const until = Date.now() + rejoinForMs;
-    let wait = waitMs;
+    await sleep(waitMs);
     for (let attempt = 0; ; attempt++) {
-      await new Promise((resolve) => setTimeout(resolve, wait));
       if (stay !== this.stay) return;
       try {
         await this.enter();
+        this.counts.rejoins++;
         if (media !== 'blocked') this.hooks.back();
         return;
       } catch (e) {
@@ -508,7 +562,9 @@ export class Room {
         trace('rejoin failed', failure.code);
         if (failure.code === 'room_closed') return this.over('ended');
         if (final.has(failure.code) || Date.now() > until) return this.over('failed', failure.problem);
-        wait = Math.max(failure.retryAfterMs, backoff(attempt, Math.random));
+        // A restarting server is not overloaded, and the interface already says what it is doing.
+        if (isOverload(failure) && link !== 'closing') await this.countDown(failure.retryAfterMs);
+        else await sleep(Math.max(failure.retryAfterMs, backoff(attempt, Math.random)));
       }
     }
   }
@@ -519,6 +575,8 @@ export class Room {
   }
 
   private tearDown(): void {
+    clearTimeout(this.resumeGrace);
+    this.store.dispatch({ type: 'retryIn', seconds: 0 });
     this.lobby?.leave();
     this.lobby = null;
     this.recovery?.stop();

@@ -164,9 +164,6 @@ describe('resume', () => {
     FakeSocket.last.push({ seq: 2, type: 'speaker', participant: 'b' });
     FakeSocket.last.break();
     expect(status).toEqual(['resuming']);
-    expect(FakeSocket.all).toHaveLength(1);
-
-    vi.advanceTimersByTime(300);
     expect(FakeSocket.all).toHaveLength(2);
     FakeSocket.last.open();
     expect(FakeSocket.last.request).toMatchObject({ type: 'resume', session: 's1', resumeToken: 'r1', lastSeq: 2 });
@@ -212,7 +209,7 @@ describe('resume', () => {
     }
     expect(lost).toEqual(['expired']);
     expect(tries).toBeGreaterThan(6);
-    expect(tries).toBeLessThan(12);
+    expect(tries).toBeLessThan(15);
     expect(await pending).toBe('session_gone');
   });
 
@@ -263,7 +260,69 @@ describe('resume', () => {
   test('a nudge does not wait for the backoff', async () => {
     const { signaling } = await joined();
     FakeSocket.last.break();
+    FakeSocket.last.break();
     signaling.nudge();
+    expect(FakeSocket.all).toHaveLength(3);
+    signaling.close();
+  });
+});
+
+describe('takeover', () => {
+  test('any refusal with a delay is retried in the same session', async () => {
+    const { signaling, status, lost } = await joined();
+    FakeSocket.last.break(1012);
+    FakeSocket.last.open();
+    FakeSocket.last.refuse('conflict', 50);
+    vi.advanceTimersByTime(100);
+    FakeSocket.last.open();
+    FakeSocket.last.answer({ session: 's1', seq: 0 });
+    expect([FakeSocket.all.length, status, lost]).toEqual([3, ['resuming', 'open'], []]);
+    signaling.close();
+  });
+
+  test('a dead address is given up quickly, and later attempts wait longer', async () => {
+    const { signaling } = await joined();
+    FakeSocket.last.break();
+    vi.advanceTimersByTime(1600);
+    expect(FakeSocket.all).toHaveLength(3);
+    vi.advanceTimersByTime(3400);
+    expect(FakeSocket.last.closed).toBe(false);
+    signaling.close();
+  });
+
+  test('an overdue request has the socket probed, and is sent again under its id', async () => {
+    const { signaling } = await joined();
+    const sent = signaling.request('chat', { text: 'hi' });
+    const { id } = FakeSocket.last.request;
+    vi.advanceTimersByTime(2000);
+    expect(FakeSocket.last.request.type).toBe('ping');
+    vi.advanceTimersByTime(2000);
+    FakeSocket.last.open();
+    FakeSocket.last.answer({ session: 's1', seq: 0 });
+    expect(FakeSocket.last.sent.slice(1)).toMatchObject([{ id, type: 'chat' }]);
+    FakeSocket.last.answer();
+    await sent;
+    signaling.close();
+  });
+
+  test('a short probe overrides a pending heartbeat, and any frame extends it', async () => {
+    const { signaling, status } = await joined();
+    vi.advanceTimersByTime(10_000);
+    signaling.probe(500);
+    FakeSocket.last.push({ seq: 1, type: 'speaker', participant: '' });
+    vi.advanceTimersByTime(999);
+    expect(status).toEqual([]);
+    vi.advanceTimersByTime(1);
+    expect(status).toEqual(['resuming']);
+    signaling.close();
+  });
+
+  test('a socket that fails right after a resume is not replaced in a tight loop', async () => {
+    const { signaling } = await joined();
+    FakeSocket.last.break();
+    FakeSocket.last.open();
+    FakeSocket.last.answer({ session: 's1', seq: 0 });
+    FakeSocket.last.break();
     expect(FakeSocket.all).toHaveLength(2);
     signaling.close();
   });

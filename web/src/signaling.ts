@@ -48,15 +48,33 @@ const terminal: ReadonlyMap<number, Lost> = new Map<number, Lost>([
   [closeCodes.goingAway, 'expired'],
 ]);
 const attemptTimeoutMs = 6000;
-const probeTimeoutMs = 3000;
+// A resume gives up on a dead address quickly, but later attempts allow for a slow network.
+const resumeOpenTimeoutsMs = [1500, 3500];
+const networkProbeMs = 3000;
+const overdueMs = 2000;
+const overdueProbeMs = 2000;
+const stableMs = 1000; // a socket that fails sooner after a resume does not reset the backoff
+const takeoverRetriesMs = [0, 100];
 const queuedRequests = 64;
 const backoffMs = [300, 1000, 2000, 4000];
-const retryableResume: ReadonlySet<string> = new Set(['internal', 'rate_limited', 'too_many']);
+const temporaryCodes: ReadonlySet<string> = new Set(['network', 'internal', 'rate_limited', 'too_many', 'unavailable']);
+const serviceRestart = 1012; // close code: the meeting is changing nodes
 
 /** The wait before attempt n (from 0): 0.3, 1, 2, 4, 4 … s, give or take a fifth, so that a room does not come back as one. */
 export function backoff(attempt: number, random: () => number): number {
   const base = backoffMs[Math.min(attempt, backoffMs.length - 1)] ?? 0;
   return Math.round(base * (0.8 + 0.4 * random()));
+}
+
+/** The wait before attempt n (from 0) to replace a socket: none, 0.1 s, then {@link backoff}. */
+export function reconnectDelay(attempt: number, random: () => number): number {
+  const quick = takeoverRetriesMs[attempt];
+  return quick === undefined ? backoff(attempt - takeoverRetriesMs.length, random) : Math.round(quick * (0.5 + random()));
+}
+
+/** Whether a refusal to resume or to knock may pass, as while another node takes the meeting over. */
+export function isTemporary(failure: Failure): boolean {
+  return failure.retryAfterMs > 0 || temporaryCodes.has(failure.code);
 }
 
 export class Signaling {
@@ -73,7 +91,13 @@ export class Signaling {
   private readonly pending = new Map<number, Pending>();
 
   private droppedAt = 0;
+  private resumedAt = -Infinity;
   private attempt = 0;
+  private timeouts = 0; // of attempts since the socket was dropped
+  private received = 0; // frames
+  private probeDeadline = 0; // 0 while no ping is outstanding
+  private failedProbes = 0; // in a row
+  private overdueTimer: Timer | undefined;
   private retryTimer: Timer | undefined;
   private attemptTimer: Timer | undefined;
   private heartbeatTimer: Timer | undefined;
@@ -112,7 +136,7 @@ export class Signaling {
       this.pending.set(id, pending); // before the socket opens: who leaves until then ends this, too
       this.connect({
         opened: () => this.send(id, pending),
-        failed: () => fail(new Failure('network')),
+        failed: (code) => fail(new Failure('network', '', code === serviceRestart ? 100 : 0)),
       });
     });
   }
@@ -136,6 +160,7 @@ export class Signaling {
       const id = this.nextId++;
       this.pending.set(id, pending);
       if (this.state === 'open') this.send(id, pending);
+      this.watchRequests();
     });
   }
 
@@ -144,9 +169,21 @@ export class Signaling {
     if (this.state === 'resuming') {
       clearTimeout(this.retryTimer);
       this.resume();
-    } else if (this.state === 'open') {
-      this.ping(probeTimeoutMs);
+    } else {
+      this.probe(networkProbeMs);
     }
+  }
+
+  /**
+   * Resumes unless the socket shows life in time: a cut link closes no socket. Each failed probe in
+   * a row doubles the timeout, so that a slow link can deliver a large frame.
+   */
+  probe(timeoutMs: number): void {
+    this.ping(Math.min(timeoutMs * 2 ** this.failedProbes, this.heartbeatMs));
+  }
+
+  private get heartbeatMs(): number {
+    return this.seat?.heartbeatMs || 10_000;
   }
 
   /** Ends the socket as a broken network would; the session resumes. For tests. */
@@ -167,6 +204,7 @@ export class Signaling {
     this.state = 'closed';
     this.detach(1000);
     clearTimeout(this.retryTimer);
+    clearTimeout(this.overdueTimer);
     const failure = new Failure('session_gone');
     const waiting = [...this.pending.values()];
     this.pending.clear();
@@ -190,9 +228,20 @@ export class Signaling {
       if (this.state === 'open') this.dropped(code);
       else on.failed(code);
     };
-    this.attemptTimer = setTimeout(() => ended('timeout', 0), attemptTimeoutMs);
-    socket.onopen = () => on.opened(socket);
+    const limit = (ms: number) => {
+      clearTimeout(this.attemptTimer);
+      this.attemptTimer = setTimeout(() => {
+        this.timeouts++;
+        ended('timeout', 0);
+      }, ms);
+    };
+    limit((this.state === 'resuming' && resumeOpenTimeoutsMs[this.timeouts]) || attemptTimeoutMs);
+    socket.onopen = () => {
+      limit(attemptTimeoutMs);
+      on.opened(socket);
+    };
     socket.onmessage = (message) => {
+      this.received++;
       const why = this.receive(String(message.data));
       if (why !== '') ended(why, 0);
     };
@@ -215,7 +264,6 @@ export class Signaling {
   private enter(): void {
     clearTimeout(this.attemptTimer);
     this.state = 'open';
-    this.attempt = 0;
     this.beat();
   }
 
@@ -225,7 +273,8 @@ export class Signaling {
     if (why) return this.end(why);
     this.state = 'resuming';
     this.droppedAt = Date.now();
-    this.attempt = 0;
+    this.timeouts = 0;
+    if (this.droppedAt - this.resumedAt > stableMs) this.attempt = 0;
     this.handler.status('resuming');
     this.retryLater();
   }
@@ -233,10 +282,11 @@ export class Signaling {
   private retryLater(atLeastMs = 0): void {
     const seat = this.seat;
     if (!seat || this.state !== 'resuming') return;
-    const wait = Math.max(atLeastMs, backoff(this.attempt++, this.random));
+    const wait = Math.max(atLeastMs, reconnectDelay(this.attempt++, this.random));
     if (Date.now() + wait - this.droppedAt > seat.resumeWindowMs) return this.end('expired');
     clearTimeout(this.retryTimer);
-    this.retryTimer = setTimeout(() => this.resume(), wait);
+    if (wait === 0) this.resume(); // a background tab would delay a timer
+    else this.retryTimer = setTimeout(() => this.resume(), wait);
   }
 
   private resume(): void {
@@ -249,6 +299,7 @@ export class Signaling {
           body: null,
           resolve: (reply) => {
             this.enter();
+            this.resumedAt = Date.now();
             trace('signaling resumed', `${this.lastSeq} to ${(reply as ResumeOK).seq}`);
             for (const [earlier, p] of this.pending) this.send(earlier, p);
             this.handler.status('open');
@@ -256,7 +307,7 @@ export class Signaling {
           reject: (failure) => {
             trace('resume refused', failure.code);
             this.detach(1000);
-            if (retryableResume.has(failure.code)) this.retryLater(failure.retryAfterMs);
+            if (isTemporary(failure)) this.retryLater(failure.retryAfterMs);
             else this.end('expired');
           },
         });
@@ -316,26 +367,45 @@ export class Signaling {
 
   private beat(): void {
     clearTimeout(this.heartbeatTimer);
-    const every = this.seat?.heartbeatMs || 10_000;
-    this.heartbeatTimer = setTimeout(() => this.ping(every), every);
+    this.probeDeadline = 0;
+    this.heartbeatTimer = setTimeout(() => this.ping(this.heartbeatMs), this.heartbeatMs);
   }
 
-  // A background tab's timers come late, so silence is counted from the ping
-  // and not from the last message.
+  // Probes the socket while any request has been without a reply for overdueMs.
+  private watchRequests(): void {
+    if (this.overdueTimer !== undefined) return;
+    const sent = [...this.pending].filter(([, p]) => p.body !== null).map(([id]) => id);
+    if (sent.length === 0) return;
+    this.overdueTimer = setTimeout(() => {
+      this.overdueTimer = undefined;
+      if (sent.some((id) => this.pending.has(id))) this.probe(overdueProbeMs);
+      this.watchRequests();
+    }, overdueMs);
+  }
+
+  // Drops the socket if no frame at all follows a ping. A background tab's timers come late, so
+  // silence is counted from the ping and not from the last frame.
   private ping(timeoutMs: number): void {
-    clearTimeout(this.heartbeatTimer);
-    if (this.state !== 'open' || !this.socket) return;
-    const id = this.nextId++;
     const socket = this.socket;
-    this.pending.set(id, {
-      body: null,
-      resolve: () => this.beat(),
-      reject: () => this.beat(), // an error is a sign of life too
-    });
+    if (this.state !== 'open' || !socket) return;
+    if (this.probeDeadline !== 0 && this.probeDeadline <= Date.now() + timeoutMs) return;
+    const id = this.nextId++;
+    const answered = () => { // an error is a sign of life too
+      this.failedProbes = 0;
+      this.beat();
+    };
+    this.pending.set(id, { body: null, resolve: answered, reject: answered });
     socket.send(JSON.stringify({ id, type: 'ping', lastSeq: this.lastSeq }));
-    this.heartbeatTimer = setTimeout(() => {
-      this.pending.delete(id);
-      if (this.socket === socket) this.dropped(0);
-    }, timeoutMs);
+    const wait = () => {
+      const received = this.received;
+      clearTimeout(this.heartbeatTimer);
+      this.probeDeadline = Date.now() + timeoutMs;
+      this.heartbeatTimer = setTimeout(() => {
+        if (this.received !== received) return wait();
+        this.failedProbes++;
+        this.dropped(0);
+      }, timeoutMs);
+    };
+    wait();
   }
 }

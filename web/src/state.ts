@@ -74,6 +74,7 @@ export interface State {
   when: When | null; // a scheduled meeting is
   planned: Plan | null; // the one that has just been scheduled, while the dialog tells of it
   lobby: Lobby; // on the preview page, while a host has to let one in
+  retryInSeconds: number; // until the next attempt to join an overloaded server; 0 if not waiting
 
   me: string;
   role: Role;
@@ -132,6 +133,7 @@ export type Action =
   | { type: 'event'; event: ServerEvent }
   | { type: 'encryption'; update: EncryptionUpdate }
   | { type: 'lobby'; lobby: Lobby }
+  | { type: 'retryIn'; seconds: number }
   | { type: 'link'; link: Link }
   | { type: 'media'; media: Media }
   | { type: 'recordingBusy'; busy: boolean }
@@ -167,7 +169,7 @@ export const plainLook: Look = { layout: 'auto', self: 'auto', corner: 2 };
 export function initialState(name: string, language: string, look = plainLook): State {
   return {
     screen: 'start', page: 'mine', room: '', name, busy: '', problem: '', needsOwner: false, over: 'left',
-    devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, planned: null, lobby: '',
+    devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, planned: null, lobby: '', retryInSeconds: 0,
     me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption,
     recording: notRecorded, canRecord: false, recordingBusy: false, door: open, knocks: [],
     own: { microphone: nothing, camera: nothing, screen: nothing },
@@ -222,6 +224,8 @@ export function reduce(s: State, a: Action): State {
     }
     case 'lobby':
       return { ...s, lobby: a.lobby };
+    case 'retryIn':
+      return s.retryInSeconds === a.seconds ? s : { ...s, retryInSeconds: a.seconds };
     case 'link':
       return { ...s, link: a.link };
     case 'media':

@@ -16,5 +16,6 @@ export type { Alarm, AlarmKind, EncryptionMode, EncryptionStatus, GroupMember, M
 export type { IdentityService } from '../../src/account/issuer';
 export type { Glimpse } from '../../src/frame';
 export type { Device, Devices, MediaProblem } from '../../src/media';
+export type { RecoveryStats } from '../../src/room';
 export type { Lobby, Over, Own, OwnSource } from '../../src/state';
 export type { ChatLine, Participant, Role, ServerEvent, Track } from '../../src/wire';

@@ -8,6 +8,7 @@ import { LocalMedia, listDevices } from '../../src/media';
 import type { Device, Devices, MediaProblem } from '../../src/media';
 import { Publishing } from '../../src/publishing';
 import { Room, untold } from '../../src/room';
+import type { RecoveryStats } from '../../src/room';
 import { scalabilityOf } from '../../src/scalability';
 import { remember } from '../../src/settings';
 import type { Fields, RequestType } from '../../src/signaling';
@@ -153,7 +154,7 @@ export class Meeting {
 
   /**
    * Joins the meeting. Rejects with a {@link Failure} if the server or a host refuses or the
-   * network fails. May be called again after the meeting is over.
+   * network fails; after an overload, its `retryAfterMs` says when to try again. May be called again after the meeting is over.
    */
   join(): Promise<void> {
     return (this.joining ??= this.enter());
@@ -202,7 +203,9 @@ export class Meeting {
   get speaker(): string { return this.store.get().speaker; }
   /** The chat messages, including those sent before the local participant joined. */
   get chat(): readonly ChatLine[] { return this.store.get().chat; }
-  /** Current state of the signaling and media connections. */
+  /** Counts of offers, resumes and rejoins since this object was created. */
+  get stats(): RecoveryStats { return this.stay.stats; }
+  /** Current state of the signaling and media connections. A resume within 1.5 s does not change it. */
   get connection(): Connection { return connectionOf(this.store.get()); }
   /** State of end-to-end encryption, with the security code and the key holders. */
   get encryption(): EncryptionStatus { return this.store.get().encryption; }

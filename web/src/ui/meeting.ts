@@ -105,6 +105,7 @@ export function meetingView(app: App): View {
 }
 
 function troubleOf(s: State): Text | null {
+  if (s.retryInSeconds) return t('link.busy', { seconds: s.retryInSeconds });
   switch (s.link) {
     case 'joining': return t('link.joining');
     case 'resuming': return t('link.resuming');

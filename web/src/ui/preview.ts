@@ -113,10 +113,10 @@ export function previewView(app: App): View {
       if (name.value !== s.name) name.value = s.name;
       if (s.problem === 'name') problem.say(t('pre.name.missing'));
       else problem.show(s.problem);
-      waiting.hidden = s.lobby === '';
-      join.hidden = s.lobby !== '';
+      waiting.hidden = s.lobby === '' && s.retryInSeconds === 0;
+      join.hidden = !waiting.hidden;
       giveUp.hidden = !join.hidden;
-      setText(waits, t(s.lobby === 'hosted' ? 'pre.waiting.hosted' : 'pre.waiting'));
+      setText(waits, s.retryInSeconds ? t('link.busy', { seconds: s.retryInSeconds }) : t(s.lobby === 'hosted' ? 'pre.waiting.hosted' : 'pre.waiting'));
       join.disabled = s.busy !== '';
       setText(join, t(s.busy ? 'pre.joining' : 'pre.join'));
     },
