@@ -289,7 +289,6 @@ func (m *media) demand(d *wire.Demand) {
 // negotiate answers offers, one after the other.
 func (m *media) negotiate(ctx context.Context) {
 	for o := range m.offers.ch {
-		m.c.log.Debug("client: offer received", slog.Int("offer", o.Number))
 		err := m.answer(ctx, o)
 		var refused *wire.Error
 		switch {

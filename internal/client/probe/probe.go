@@ -195,7 +195,7 @@ func EventsOf[E client.Event](p *Participant) (events []E) {
 }
 
 // Offers returns the number of SDP offers that the participant has received.
-func (p *Participant) Offers() int { return strings.Count(p.Log(), "client: offer received") }
+func (p *Participant) Offers() int { return int(p.Stats().Offers) }
 
 // Log returns the client's log.
 func (p *Participant) Log() string { return p.log.String() }
