@@ -192,6 +192,7 @@ function re(e, t, n = ne) {
 		when: null,
 		planned: null,
 		lobby: "",
+		retryInSeconds: 0,
 		me: "",
 		role: "participant",
 		people: [],
@@ -335,6 +336,10 @@ function ie(e, t) {
 		case "lobby": return {
 			...e,
 			lobby: t.lobby
+		};
+		case "retryIn": return e.retryInSeconds === t.seconds ? e : {
+			...e,
+			retryInSeconds: t.seconds
 		};
 		case "link": return {
 			...e,
@@ -1106,25 +1111,25 @@ function Le(e, t) {
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function x(e) {
+function Re(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function S(e) {
+function x(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw C();
+		throw S();
 	}
 }
-function Re(e) {
+function ze(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function ze(e) {
+async function Be(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var C = () => new i("sealed", "malformed message"), Be = class {
+var S = () => new i("sealed", "malformed message"), Ve = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1134,31 +1139,31 @@ var C = () => new i("sealed", "malformed message"), Be = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw C();
+		if (e > this.left) throw S();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw C();
+		if (!Number.isSafeInteger(t)) throw S();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw C();
+		if (this.left > 0) throw S();
 	}
-}, Ve = v("sotto1"), He = {
+}, He = v("sotto1"), Ue = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Ue = 4096, We = 64;
-function Ge({ room: e, pin: t, epochOffset: n }) {
-	return y(Ve, b(He[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, We = 4096, Ge = 64;
+function Ke({ room: e, pin: t, epochOffset: n }) {
+	return y(He, b(Ue[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function Ke(e) {
-	let t = new Be(e), n = t.take(Ve.length), r = t.integer(1), i = Object.keys(He).find((e) => He[e] === r);
-	if (!Le(n, Ve) || i === void 0) throw Error("e2ee: unknown kind of group");
+function qe(e) {
+	let t = new Ve(e), n = t.take(He.length), r = t.integer(1), i = Object.keys(Ue).find((e) => Ue[e] === r);
+	if (!Le(n, He) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1166,37 +1171,37 @@ function Ke(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function qe(e) {
+function Je(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Je(e) {
+function Ye(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Ye = (e) => [...Je(e).replace(/[\n\t]/g, " ")].slice(0, We).join("");
-function Xe({ participant: e, name: t }, n = null) {
+var Xe = (e) => [...Ye(e).replace(/[\n\t]/g, " ")].slice(0, Ge).join("");
+function Ze({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > Ue ? Xe({
+	return n && r.length > We ? Ze({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Ze(e) {
-	if (e.length > Ue) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = qe(e);
+function Qe(e) {
+	if (e.length > We) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Je(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Ye(n)
+		name: Xe(n)
 	};
 }
-function Qe({ credential: e, signatureKey: t }) {
-	let n = Ze(e), { connector: r, admittedBy: i } = qe(e);
+function $e({ credential: e, signatureKey: t }) {
+	let n = Qe(e), { connector: r, admittedBy: i } = Je(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
 	return {
@@ -1207,18 +1212,18 @@ function Qe({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function $e(e) {
-	let t = new Be(e);
+function et(e) {
+	let t = new Ve(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var et = class extends Error {
+var tt = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, tt = class extends et {}, nt = class extends et {}, rt = class extends et {}, it = class extends et {}, at = class extends et {}, ot = class extends et {}, st = class extends et {}, ct = class extends et {}, lt = class extends et {}, ut = class extends et {}, dt = class extends et {}, ft = pt(globalThis, {});
-function pt(e, t) {
+}, nt = class extends tt {}, rt = class extends tt {}, it = class extends tt {}, at = class extends tt {}, ot = class extends tt {}, st = class extends tt {}, ct = class extends tt {}, lt = class extends tt {}, ut = class extends tt {}, dt = class extends tt {}, ft = class extends tt {}, pt = mt(globalThis, {});
+function mt(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1246,16 +1251,16 @@ function pt(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function mt() {
-	if (ft !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function ht() {
+	if (pt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new dt(e);
+		throw new ft(e);
 	}
 }
-var ht = class {
+var gt = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1265,14 +1270,14 @@ var ht = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await mt());
+		this._api === void 0 && (this._api = await ht());
 	}
-}, gt = {
+}, _t = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, _t = {
+}, vt = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1285,45 +1290,45 @@ var ht = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, vt = {
+}, yt = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, w = /* @__PURE__ */ new Uint8Array(), yt = /* @__PURE__ */ new Uint8Array([
+}, C = /* @__PURE__ */ new Uint8Array(), bt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), bt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function xt(e, t) {
+]), xt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function St(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function St(...e) {
+function Ct(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function Ct(e) {
+function wt(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function wt(e, t) {
+function Tt(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Tt = /* @__PURE__ */ new Uint8Array([
+var Et = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1332,13 +1337,13 @@ var Tt = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Et(e) {
-	return new Uint8Array(T(e));
+function Dt(e) {
+	return new Uint8Array(w(e));
 }
-function T(e) {
+function w(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Dt = class extends ht {
+var Ot = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1354,7 +1359,7 @@ var Dt = class extends ht {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: w
+			value: C
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1375,14 +1380,14 @@ var Dt = class extends ht {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), St(Tt, this._suiteId, e, t);
+		return this._checkInit(), Ct(Et, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), St(new Uint8Array([n >> 8, n]), Tt, this._suiteId, e, t);
+		return this._checkInit(), Ct(new Uint8Array([n >> 8, n]), Et, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : T(e), r = T(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : w(e), r = w(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1392,7 +1397,7 @@ var Dt = class extends ht {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = T(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = w, s = Et(t);
+		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Dt(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1403,12 +1408,12 @@ var Dt = class extends ht {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = T(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = w(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: T(e),
-			info: T(n)
+			salt: w(e),
+			info: w(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1418,9 +1423,9 @@ var Dt = class extends ht {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === w) throw Error("Not initialized. Call init()");
+		if (this._suiteId === C) throw Error("Not initialized. Call init()");
 	}
-}, Ot = class extends Dt {
+}, kt = class extends Ot {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1443,7 +1448,7 @@ var Dt = class extends ht {
 			}
 		});
 	}
-}, kt = /* @__PURE__ */ new Uint8Array([
+}, At = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1451,7 +1456,7 @@ var Dt = class extends ht {
 	112,
 	114,
 	107
-]), At = /* @__PURE__ */ new Uint8Array([
+]), jt = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1465,7 +1470,7 @@ var Dt = class extends ht {
 	114,
 	101,
 	116
-]), jt = class {
+]), Mt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1503,20 +1508,20 @@ var Dt = class extends ht {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(yt);
-		r.set(xt(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(bt);
+		r.set(St(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(T(e));
+		return await this._prim.deserializePublicKey(w(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(T(e));
+		return await this._prim.deserializePrivateKey(w(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1525,58 +1530,58 @@ var Dt = class extends ht {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = T(e);
-		if (t.byteLength > 8192) throw new tt("Too long ikm");
+		let t = w(e);
+		if (t.byteLength > 8192) throw new nt("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : bt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = w, a = w, o = w;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : xt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = C, a = C, o = C;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = w;
+			let s = C;
 			if (e.senderKey !== void 0) {
-				let t = bt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = St(a, o), a.fill(0), o.fill(0);
-				let n = bt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = xt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Ct(a, o), a.fill(0), o.fill(0);
+				let n = xt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = St(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Ct(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = T(e.enc), n = await this._prim.deserializePublicKey(t), r = bt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = bt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = w, s = w, c = w;
+		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = xt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = w;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = St(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = St(new Uint8Array(t), new Uint8Array(a), i);
+			let i = C;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Ct(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Ct(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new at(e);
+			throw new ot(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(kt, e);
+		let n = this._kdf.buildLabeledIkm(At, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(At, t, this.secretSize);
-			return await this._kdf.extractAndExpand(w, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(jt, t, this.secretSize);
+			return await this._kdf.extractAndExpand(C, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Mt = ["deriveBits"], Nt = /* @__PURE__ */ new Uint8Array([
+}, Nt = ["deriveBits"], Pt = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1584,7 +1589,7 @@ var Dt = class extends ht {
 	112,
 	114,
 	107
-]), Pt = /* @__PURE__ */ new Uint8Array([115, 107]), Ft = /* @__PURE__ */ new Uint8Array([
+]), Ft = /* @__PURE__ */ new Uint8Array([115, 107]), It = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1594,7 +1599,7 @@ var Dt = class extends ht {
 	97,
 	116,
 	101
-]), It = {
+]), Lt = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1636,7 +1641,7 @@ var Dt = class extends ht {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Lt = {
+}, Rt = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1675,7 +1680,7 @@ var Dt = class extends ht {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Rt = {
+}, zt = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1715,22 +1720,22 @@ var Dt = class extends ht {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function zt(e, t) {
+function Bt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Bt(e, t) {
+function Vt(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Vt(e) {
+function Ht(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Ht = class extends ht {
+var Ut = class extends gt {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1767,15 +1772,15 @@ var Ht = class extends ht {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !0);
+			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1783,17 +1788,17 @@ var Ht = class extends ht {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Ct(t.d).buffer;
+			return wt(t.d).buffer;
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !1);
+			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1803,32 +1808,32 @@ var Ht = class extends ht {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Mt);
+			return await this._api.generateKey(this._alg, !0, Nt);
 		} catch (e) {
-			throw new dt(e);
+			throw new ft(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = T(e), n = await this._hkdf.labeledExtract(w, Nt, new Uint8Array(t)), r = zt(this._curve.n, this._nSk), i;
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Pt, new Uint8Array(t)), r = Bt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ft, xt(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Vt(t) && Bt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, It, St(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Ht(t) && Vt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new ut(e);
+			throw new dt(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1839,11 +1844,11 @@ var Ht = class extends ht {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Mt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Nt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async dh(e, t) {
@@ -1853,7 +1858,7 @@ var Ht = class extends ht {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1868,32 +1873,32 @@ var Ht = class extends ht {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Mt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Mt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Nt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Ut(e) {
+function Wt(e) {
 	switch (e) {
-		case _t.DhkemP256HkdfSha256: return It;
-		case _t.DhkemP384HkdfSha384: return Lt;
-		case _t.DhkemP521HkdfSha512: return Rt;
-		default: throw new dt(`Unsupported KEM ID for Ec: ${e}`);
+		case vt.DhkemP256HkdfSha256: return Lt;
+		case vt.DhkemP384HkdfSha384: return Rt;
+		case vt.DhkemP521HkdfSha512: return zt;
+		default: throw new ft(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Wt = class extends Ht {
+var Gt = class extends Ut {
 	constructor(e, t) {
-		super(Ut(e), t);
+		super(Wt(e), t);
 	}
-}, Gt = ["encrypt", "decrypt"], Kt = class extends ht {
+}, Kt = ["encrypt", "decrypt"], qt = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1905,25 +1910,25 @@ var Wt = class extends Ht {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = T(e);
+		}), this._rawKey = w(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: T(e),
-			additionalData: T(n)
+			iv: w(e),
+			additionalData: w(n)
 		};
-		return await this._api.encrypt(r, this._key, T(t));
+		return await this._api.encrypt(r, this._key, w(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: T(e),
-			additionalData: T(n)
+			iv: w(e),
+			additionalData: w(n)
 		};
-		return await this._api.decrypt(r, this._key, T(t));
+		return await this._api.decrypt(r, this._key, w(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1932,15 +1937,15 @@ var Wt = class extends Ht {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Gt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kt);
 	}
-}, qt = class {
+}, Jt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.Aes128Gcm
+			value: yt.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1959,15 +1964,15 @@ var Wt = class extends Ht {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Kt(e);
+		return new qt(e);
 	}
-}, Jt = class extends qt {
+}, Yt = class extends Jt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.Aes256Gcm
+			value: yt.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1985,13 +1990,13 @@ var Wt = class extends Ht {
 			value: 16
 		});
 	}
-}, Yt = class {
+}, Xt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.ExportOnly
+			value: yt.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2010,21 +2015,21 @@ var Wt = class extends Ht {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new dt("Export only");
+		throw new ft("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Xt() {
+function Zt() {
 	return new Promise((e, t) => {
-		t(new dt("Not supported"));
+		t(new ft("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Zt = new Uint8Array([
+var Qt = new Uint8Array([
 	115,
 	101,
 	99
-]), Qt = class {
+]), $t = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2044,21 +2049,21 @@ var Zt = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Xt();
+		return await Zt();
 	}
 	async open(e, t) {
-		return await Xt();
+		return await Zt();
 	}
 	async export(e, t) {
-		let n = T(e);
-		if (n.byteLength > 8192) throw new tt("Too long exporter context");
+		let n = w(e);
+		if (n.byteLength > 8192) throw new nt("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Zt, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Qt, new Uint8Array(n), t);
 		} catch (e) {
-			throw new ot(e);
+			throw new st(e);
 		}
 	}
-}, $t = class extends Qt {}, en = class extends Qt {
+}, en = class extends $t {}, tn = class extends $t {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2067,7 +2072,7 @@ var Zt = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, tn = class extends Qt {
+}, nn = class extends $t {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2104,53 +2109,86 @@ var Zt = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = xt(e.seq, e.baseNonce.byteLength);
-		return wt(e.baseNonce, t).buffer;
+		let t = St(e.seq, e.baseNonce.byteLength);
+		return Tt(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new lt("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new ut("Message limit reached");
 		e.seq += 1;
 	}
-}, nn = function(e, t, n, r) {
+}, rn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, rn = function(e, t, n, r, i) {
+}, an = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, an, on = class {
+}, on, sn = class {
 	constructor() {
-		an.set(this, Promise.resolve());
+		on.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = nn(this, an, "f");
-		return rn(this, an, t, "f"), await n, e;
+		}), n = rn(this, on, "f");
+		return an(this, on, t, "f"), await n, e;
 	}
 };
-an = /* @__PURE__ */ new WeakMap();
+on = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var sn = function(e, t, n, r) {
+var cn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, cn = function(e, t, n, r, i) {
+}, ln = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, ln, un = class extends tn {
+}, un, dn = class extends nn {
 	constructor() {
-		super(...arguments), ln.set(this, void 0);
+		super(...arguments), un.set(this, void 0);
 	}
-	async open(e, t = w.buffer) {
-		cn(this, ln, sn(this, ln, "f") ?? new on(), "f");
-		let n = await sn(this, ln, "f").lock(), r;
+	async open(e, t = C.buffer) {
+		ln(this, un, cn(this, un, "f") ?? new sn(), "f");
+		let n = await cn(this, un, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), T(e), T(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), w(e), w(t));
+		} catch (e) {
+			throw new lt(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+un = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var fn = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, pn = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, mn, hn = class extends nn {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), mn.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = C.buffer) {
+		pn(this, mn, fn(this, mn, "f") ?? new sn(), "f");
+		let n = await fn(this, mn, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
 		} catch (e) {
 			throw new ct(e);
 		} finally {
@@ -2159,42 +2197,9 @@ var sn = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-ln = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var dn = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, fn = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, pn, mn = class extends tn {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), pn.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = w.buffer) {
-		fn(this, pn, dn(this, pn, "f") ?? new on(), "f");
-		let n = await dn(this, pn, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), T(e), T(t));
-		} catch (e) {
-			throw new st(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-pn = /* @__PURE__ */ new WeakMap();
+mn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var hn = new Uint8Array([
+var gn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2205,11 +2210,11 @@ var hn = new Uint8Array([
 	110,
 	99,
 	101
-]), gn = new Uint8Array([
+]), _n = new Uint8Array([
 	101,
 	120,
 	112
-]), _n = new Uint8Array([
+]), vn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2219,11 +2224,11 @@ var hn = new Uint8Array([
 	97,
 	115,
 	104
-]), vn = new Uint8Array([
+]), yn = new Uint8Array([
 	107,
 	101,
 	121
-]), yn = new Uint8Array([
+]), bn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2235,14 +2240,14 @@ var hn = new Uint8Array([
 	97,
 	115,
 	104
-]), bn = new Uint8Array([
+]), xn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), xn = new Uint8Array([
+]), Sn = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2253,7 +2258,7 @@ var hn = new Uint8Array([
 	0,
 	0,
 	0
-]), Sn = class extends ht {
+]), Cn = class extends gt {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2275,10 +2280,10 @@ var hn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new tt("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new tt("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new tt("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(xn), this._suiteId.set(xt(this._kem.id, 2), 4), this._suiteId.set(xt(this._kdf.id, 2), 6), this._suiteId.set(xt(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new nt("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new nt("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new nt("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Sn), this._suiteId.set(St(this._kem.id, 2), 4), this._suiteId.set(St(this._kdf.id, 2), 6), this._suiteId.set(St(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2292,32 +2297,32 @@ var hn = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? gt.Base : gt.Auth : e.senderKey === void 0 ? gt.Psk : gt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? _t.Base : _t.Auth : e.senderKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? gt.Base : gt.Auth : e.senderPublicKey === void 0 ? gt.Psk : gt.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? _t.Base : _t.Auth : e.senderPublicKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = w.buffer) {
+	async seal(e, t, n = C.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = w.buffer) {
+	async open(e, t, n = C.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? w : Et(n.psk.id), i = await this._kdf.labeledExtract(w, yn, r), a = n.info === void 0 ? w : Et(n.info), o = await this._kdf.labeledExtract(w, _n, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? C : Dt(n.psk.id), i = await this._kdf.labeledExtract(C, bn, r), a = n.info === void 0 ? C : Dt(n.info), o = await this._kdf.labeledExtract(C, vn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? w : Et(n.psk.key), l = this._kdf.buildLabeledIkm(bn, c), u = this._kdf.buildLabeledInfo(gn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === vt.ExportOnly) return {
+		let c = n.psk === void 0 ? C : Dt(n.psk.key), l = this._kdf.buildLabeledIkm(xn, c), u = this._kdf.buildLabeledInfo(_n, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === yt.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(vn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(hn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(yn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(gn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2328,28 +2333,28 @@ var hn = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new en(this._api, this._kdf, i.exporterSecret, n) : new mn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new tn(this._api, this._kdf, i.exporterSecret, n) : new hn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new $t(this._api, this._kdf, r.exporterSecret) : new un(this._api, this._kdf, r);
+		return r.key === void 0 ? new en(this._api, this._kdf, r.exporterSecret) : new dn(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new tt("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new nt("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new tt("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new tt("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new tt("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new nt("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new nt("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new nt("Too long psk.id");
 		}
 	}
-}, Cn = class extends jt {
+}, wn = class extends Mt {
 	constructor() {
-		let e = new Ot(), t = new Wt(_t.DhkemP256HkdfSha256, e);
-		super(_t.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new kt(), t = new Gt(vt.DhkemP256HkdfSha256, e);
+		super(vt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: _t.DhkemP256HkdfSha256
+			value: vt.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2372,7 +2377,7 @@ var hn = new Uint8Array([
 			value: 32
 		});
 	}
-}, wn = class extends Sn {}, Tn = class extends Cn {}, En = class extends Ot {}, Dn = "X25519", On = new Uint8Array([
+}, Tn = class extends Cn {}, En = class extends wn {}, Dn = class extends kt {}, On = "X25519", kn = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2389,10 +2394,10 @@ var hn = new Uint8Array([
 	34,
 	4,
 	32
-]), kn = /* @__PURE__ */ (() => {
+]), An = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), An = class extends ht {
+})(), jn = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2424,22 +2429,22 @@ var hn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: Dn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = On;
+		}), this._alg = { name: On }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = kn;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !0);
+			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2447,17 +2452,17 @@ var hn = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Ct(t.d).buffer;
+			return wt(t.d).buffer;
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !1);
+			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2467,27 +2472,27 @@ var hn = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(Dn, !0, Mt);
+			return await this._api.generateKey(On, !0, Nt);
 		} catch (e) {
-			throw new dt(e);
+			throw new ft(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = T(e), n = await this._hkdf.labeledExtract(w, Nt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Pt, w, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Pt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Ft, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new ut(e);
+			throw new dt(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2497,13 +2502,13 @@ var hn = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", kn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: Dn,
+				let t = await this._api.importKey("raw", An.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: On,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new rt(e);
+				throw new it(e);
 			}
 		}
 	}
@@ -2511,11 +2516,11 @@ var hn = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: Dn,
+				name: On,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new nt(e);
+			throw new rt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2525,26 +2530,26 @@ var hn = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== Dn) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== On) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Mt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Mt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Nt);
 	}
-}, jn = class extends jt {
+}, Mn = class extends Mt {
 	constructor() {
-		let e = new Ot();
-		super(_t.DhkemX25519HkdfSha256, new An(e), e), Object.defineProperty(this, "id", {
+		let e = new kt();
+		super(vt.DhkemX25519HkdfSha256, new jn(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: _t.DhkemX25519HkdfSha256
+			value: vt.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2569,26 +2574,26 @@ var hn = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function E(e) {
+function T(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Mn(e) {
+function Nn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Nn(e) {
+function Pn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Pn(e) {
+function Fn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2596,102 +2601,102 @@ function Pn(e) {
 		return n;
 	}
 }
-function Fn(e, t) {
+function In(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function In(e) {
+function Ln(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Ln(e, t) {
+function Rn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Mn(n));
+			let r = await e.digest(t, Nn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Rn(n, t), Mn(r));
+			let i = await e.sign("HMAC", await zn(n, t), Nn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Rn(n, t), Mn(r), Mn(i));
+			return e.verify("HMAC", await zn(n, t), Nn(r), Nn(i));
 		}
 	};
 }
-function Rn(e, t) {
-	return crypto.subtle.importKey("raw", Mn(e), {
+function zn(e, t) {
+	return crypto.subtle.importKey("raw", Nn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function zn(e) {
+function Bn(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(E(t), E(n));
+			let r = await e.extract(T(t), T(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(E(t), E(n), r);
+			let i = await e.expand(T(t), T(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Bn = { randomBytes(e) {
+var Vn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Vn = class extends Error {
+} }, Hn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, D = class extends Vn {
+}, E = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, O = class extends Vn {
+}, D = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Hn = class extends Vn {
+}, Un = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Un = class extends Vn {
+}, Wn = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Wn = class extends Vn {
+}, Gn = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, k = class extends Vn {
+}, O = class extends Hn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Gn(e, t, n) {
+async function Kn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: E(t),
-					info: E(i)
-				}, E(r), a ? E(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: T(t),
+					info: T(i)
+				}, T(r), a ? T(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Wn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: E(r)
-			}, E(t), i ? E(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: T(r)
+			}, T(t), i ? T(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2700,38 +2705,38 @@ async function Gn(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: E(i)
+				info: T(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(E(t), r))
+				secret: new Uint8Array(await a.export(T(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: E(a),
-					enc: E(r)
+					info: T(a),
+					enc: T(r)
 				});
-				return new Uint8Array(await o.export(E(t), i));
+				return new Uint8Array(await o.export(T(t), i));
 			} catch (e) {
-				throw new Wn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Kn(t) : t;
-				return await n.kem.deserializePrivateKey(E(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? qn(t) : t;
+				return await n.kem.deserializePrivateKey(T(r));
 			} catch (e) {
-				throw new Wn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(E(e));
+				return await n.kem.deserializePublicKey(T(e));
 			} catch (e) {
-				throw new Wn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2747,11 +2752,11 @@ async function Gn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Wn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(E(e));
+			let t = await n.kem.deriveKeyPair(T(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2768,12 +2773,12 @@ async function Gn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Kn(e) {
+function qn(e) {
 	let t = 66 - e.byteLength;
-	return Fn(new Uint8Array(t), e);
+	return In(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Jn = (e) => e, Yn = {
+var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2782,64 +2787,64 @@ var qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Jn = (e) => e, Yn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Jn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Jn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Yn(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Yn(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Jn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Jn(n), Jn(t));
+		let r = await crypto.subtle.importKey("raw", Yn(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Yn(n), Yn(t));
 	}
-}, Xn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Jn(t), "AES-GCM", !1, [e]), o = {
+}, Zn = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Yn(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Jn(n),
-		additionalData: Jn(r)
+		iv: Yn(n),
+		additionalData: Yn(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Jn(i)));
-}, Zn = {
-	encrypt: Xn("encrypt"),
-	decrypt: Xn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, Yn(i)));
+}, Qn = {
+	encrypt: Zn("encrypt"),
+	decrypt: Zn("decrypt")
 };
-async function Qn() {
-	let e = new wn({
-		kem: new jn(),
-		kdf: new En(),
-		aead: new qt()
+async function $n() {
+	let e = new Tn({
+		kem: new Mn(),
+		kdf: new Dn(),
+		aead: new Jt()
 	});
 	return {
-		name: qn,
-		kdf: zn(new En()),
-		hash: Ln(crypto.subtle, "SHA-256"),
-		hpke: await Gn({
+		name: Jn,
+		kdf: Bn(new Dn()),
+		hash: Rn(crypto.subtle, "SHA-256"),
+		hpke: await Kn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Zn, e),
-		signature: Yn,
-		rng: Bn
+		}, Qn, e),
+		signature: Xn,
+		rng: Vn
 	};
 }
 // src/e2ee/chatkeys.ts
-var $n = 16, er = 12, tr = 1024, nr = /* @__PURE__ */ new Uint8Array();
-async function rr(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(er));
-	return y(r, await Zn.encrypt(e, r, t, n));
+var er = 16, tr = 12, nr = 1024, rr = /* @__PURE__ */ new Uint8Array();
+async function ir(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(tr));
+	return y(r, await Qn.encrypt(e, r, t, n));
 }
-var ir = class {
+var ar = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= tr) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= nr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await rr(e, nr, t);
-		return t.fill(0), x(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ir(e, rr, t);
+		return t.fill(0), Re(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new Be(S(t)), i = await Zn.decrypt(e, r.take(er), nr, r.take(r.left));
-		for (let e = new Be(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take($n)];
+		let r = new Ve(x(t)), i = await Qn.decrypt(e, r.take(tr), rr, r.take(r.left));
+		for (let e = new Ve(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(er)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2848,20 +2853,20 @@ var ir = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return x(y(i, await rr(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return Re(y(i, await ir(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new Be(S(t)), r = n.integer(4), i = n.take(er), a = this.keys.get(r);
+		let n = new Ve(x(t)), r = n.integer(4), i = n.take(tr), a = this.keys.get(r);
 		return a ? {
-			fields: qe(await Zn.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: Re(i)
+			fields: Je(await Qn.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: ze(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, ar = 3e4, or = class {
+}, or = 3e4, sr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
@@ -2869,7 +2874,7 @@ var ir = class {
 		this.self = e;
 	}
 	grant(e) {
-		this.requestedUntil = e + ar;
+		this.requestedUntil = e + or;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
@@ -2880,7 +2885,7 @@ var ir = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, sr = 3, cr = 10, lr = 3, ur = 30, dr = class {
+}, cr = 3, lr = 10, ur = 3, dr = 30, fr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2890,10 +2895,10 @@ var ir = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= sr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= cr],
-				["swapped", a(lr, (t) => fr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(ur, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= cr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= lr],
+				["swapped", a(ur, (t) => pr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(dr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2901,61 +2906,61 @@ var ir = class {
 		});
 	}
 };
-function fr({ report: { origin: e }, owner: t }) {
+function pr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: pr } = crypto;
-async function mr({ key: e }, t) {
-	return new Uint8Array(await pr.sign(e.algorithm.name === "ECDSA" ? {
+var { subtle: mr } = crypto;
+async function hr({ key: e }, t) {
+	return new Uint8Array(await mr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function hr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function gr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: gr(),
+		jti: _r(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = x(await ze(v(r)))), i && (o.nonce = i);
+	r && (o.ath = Re(await Be(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => x(v(JSON.stringify(e)))).join(".");
-	return `${s}.${x(await mr(e, v(s)))}`;
+	}, o].map((e) => Re(v(JSON.stringify(e)))).join(".");
+	return `${s}.${Re(await hr(e, v(s)))}`;
 }
-function gr() {
-	return x(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function _r() {
+	return Re(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: _r } = crypto, vr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Ie(v(e)), Ie(v(t)), Ie(n));
-async function yr(e, t, n) {
+var { subtle: vr } = crypto, yr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Ie(v(e)), Ie(v(t)), Ie(n));
+async function br(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await br(r, n), s = xr(i);
-		if (!o || o.jkt !== x(await ze(v(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await xr(r, n), s = Sr(i);
+		if (!o || o.jkt !== Re(await Be(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await _r.importKey("jwk", s, c, !1, ["verify"]);
-		return await _r.verify(c, l, S(a), vr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await vr.importKey("jwk", s, c, !1, ["verify"]);
+		return await vr.verify(c, l, x(a), yr(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function br(e, t) {
+async function xr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await _r.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await _r.verify("Ed25519", t, S(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(S(r)));
+		let t = await vr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await vr.verify("Ed25519", t, x(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(x(r)));
 	}
 	return null;
 }
-function xr(e) {
+function Sr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -2968,7 +2973,7 @@ function xr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
+var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	service = null;
 	provider;
 	room;
@@ -2979,7 +2984,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Cr;
+	retryMs = wr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -2990,13 +2995,13 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Ze(e.credential).participant
+			participant: Qe(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = qe(r).identity;
+			let t = Je(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && Le(a.leaf.signatureKey, i) && Le(a.credential, r) || (a = {
@@ -3025,7 +3030,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Tr);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Er);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3034,7 +3039,7 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Cr;
+				this.retryMs = wr;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -3045,18 +3050,18 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, wr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Tr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Sr), i = await yr(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await yr(t, e, r.keys));
+		let r = await this.issuerSince(n - Cr), i = await br(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await br(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Ye(i.name),
+			name: Xe(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3071,13 +3076,13 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 		}
 		return this.issuer;
 	}
-}, Dr = 4096, A = class extends Error {
+}, Or = 4096, k = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Or = class {
+}, kr = class {
 	mls;
 	room;
 	self;
@@ -3096,17 +3101,17 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Xe(this.self, await this.hooks.prove(e)))), x(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ze(this.self, await this.hooks.prove(e)))), Re(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(Ge({
+		let t = e.create ? await this.applicant?.createGroup(Ke({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
-		let n = Ar(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => S(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new k("handshake", "the task does not fit the group");
+		let n = jr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => x(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3122,65 +3127,65 @@ var Sr = 6e4, Cr = 2e3, wr = 6e4, Tr = 864e5, Er = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && x(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new A("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(S(t)));
+		if (n && Re(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new k("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(x(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new A("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(S(t)));
+		if (this.checkOrder(e), !this.applicant) throw new k("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(x(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new A("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new k("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(S(t)), r = Qe(n);
+			let n = await this.mls.inspect(x(t)), r = $e(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get(Ze(e).participant);
+		let n = this.signatureKeys.get(Qe(e).participant);
 		return n !== void 0 && !Le(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Ke(t.groupId);
-		if (s(r, this.hooks.pin())) throw new A("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new A("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = qe(t.groupId);
+		if (s(r, this.hooks.pin())) throw new k("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new k("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new A("impostor", "a participant has another signature key", Ze(a.credential).name);
+		if (a) throw new k("impostor", "a participant has another signature key", Qe(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Ar(t)
+			members: jr(t)
 		};
-		kr(this.entered, o, r);
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Ze(e.credential).participant, e.signatureKey);
+		Ar(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new k("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(Qe(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function kr(e, { mls: t, members: n }, r) {
+function Ar(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new A("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new k("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new k("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Ar({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, Qe(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Dr)) throw new A("handshake", "the group is too large");
+function jr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, $e(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new k("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Or)) throw new k("handshake", "the group is too large");
 	return t;
 }
-function jr(e, t, n, r) {
+function Mr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3207,14 +3212,14 @@ function jr(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var Mr = "sotto.v1", Nr = {
+var Nr = "sotto.v1", Pr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Pr = {
+}, Fr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3223,7 +3228,7 @@ var Mr = "sotto.v1", Nr = {
 	slow: 4002,
 	removed: 4003,
 	expired: 4004
-}, Fr = 4096, Ir = class {
+}, Ir = 4096, Lr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3250,7 +3255,7 @@ var Mr = "sotto.v1", Nr = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Ye(String(n.name ?? ""))
+			name: Xe(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3280,8 +3285,8 @@ var Mr = "sotto.v1", Nr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Nr.chatBytes) throw new i("too_large");
-		if (Je(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Pr.chatBytes) throw new i("too_large");
+		if (Ye(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3301,12 +3306,12 @@ var Mr = "sotto.v1", Nr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Fr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ir && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Je(o.slice(0, Nr.chatBytes))
+			text: Ye(o.slice(0, Pr.chatBytes))
 		});
 	}
-}, Lr = 15e3, Rr = class {
+}, Rr = 15e3, zr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3316,7 +3321,7 @@ var Mr = "sotto.v1", Nr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > Lr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Rr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3334,9 +3339,9 @@ var Mr = "sotto.v1", Nr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Lr : t - n <= Lr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Rr : t - n <= Rr;
 	}
-}, zr = class {
+}, Br = class {
 	messages;
 	send;
 	state;
@@ -3402,7 +3407,7 @@ var Mr = "sotto.v1", Nr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Br = 5e3, Vr = 1e3, Hr = class {
+}, Vr = 5e3, Hr = 1e3, Ur = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3421,7 +3426,7 @@ var Mr = "sotto.v1", Nr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Vr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Hr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3430,7 +3435,7 @@ var Mr = "sotto.v1", Nr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Br);
+		}, Vr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3446,13 +3451,13 @@ var Mr = "sotto.v1", Nr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Ur = 6e4, Wr = 15e3, Gr = 5e3, Kr = 1e3, qr = [
+}, Wr = 6e4, Gr = 15e3, Kr = 5e3, qr = 1e3, Jr = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording"
-], Jr = /* @__PURE__ */ new Uint8Array(), Yr = (e) => e.exportSecret("sotto chat history 1", Jr, 16), Xr = class {
+], Yr = /* @__PURE__ */ new Uint8Array(), Xr = (e) => e.exportSecret("sotto chat history 1", Yr, 16), Zr = class {
 	frames;
 	text;
 	consent;
@@ -3461,9 +3466,9 @@ var Mr = "sotto.v1", Nr = {
 	membership;
 	transitions;
 	identities;
-	chatKeys = new ir();
-	rosterWatch = new Rr();
-	frameWatch = new dr();
+	chatKeys = new ar();
+	rosterWatch = new zr();
+	frameWatch = new fr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3472,10 +3477,10 @@ var Mr = "sotto.v1", Nr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new or(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new sr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Hr(this.frames, () => this.publish()), this.identities = new Er(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Or(e.mls, n, {
+		}), this.transitions = new Ur(this.frames, () => this.publish()), this.identities = new Dr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new kr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3491,16 +3496,16 @@ var Mr = "sotto.v1", Nr = {
 				name: e
 			})
 		});
-		let o = new Ir(this.chatKeys, {
+		let o = new Lr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new zr(o, a.request, () => t.get());
+		this.text = new Br(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Kr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), qr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3523,7 +3528,7 @@ var Mr = "sotto.v1", Nr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Gr);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Kr);
 				return;
 		}
 	}
@@ -3554,7 +3559,7 @@ var Mr = "sotto.v1", Nr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			_("e2ee failed", String(e)), this.alarm(e instanceof A ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof k ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3567,7 +3572,7 @@ var Mr = "sotto.v1", Nr = {
 		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new A("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new k("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3577,7 +3582,7 @@ var Mr = "sotto.v1", Nr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: Zr(e),
+			causes: Qr(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3597,12 +3602,12 @@ var Mr = "sotto.v1", Nr = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: x(t),
-			welcome: n ? x(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Yr(r)) : ""
+			commit: Re(t),
+			welcome: n ? Re(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await Xr(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Ur;
+			let n = { ...a }, r = Wr;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3618,19 +3623,19 @@ var Mr = "sotto.v1", Nr = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof k && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Jr, 16)), n && await this.chatKeys.unwrap(await Yr(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Yr, 16)), n && await this.chatKeys.unwrap(await Xr(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Jr, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Yr, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: jr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Mr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3639,7 +3644,7 @@ var Mr = "sotto.v1", Nr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Wr;
+		let t = performance.now() + Gr;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3681,7 +3686,7 @@ var Mr = "sotto.v1", Nr = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? $e(e.mls.authenticator) : "",
+			code: e ? et(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3698,49 +3703,49 @@ var Mr = "sotto.v1", Nr = {
 		});
 	}
 };
-function Zr({ fallback: e }) {
+function Qr({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: qr.find((t) => t === e?.kind) ?? "policy",
+		kind: Jr.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var Qr = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", $r = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", Qr], { type: "text/javascript;charset=utf-8" });
-function ei(e) {
+var $r = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ei = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", $r], { type: "text/javascript;charset=utf-8" });
+function ti(e) {
 	let t;
 	try {
-		if (t = $r && (self.URL || self.webkitURL).createObjectURL($r), !t) throw "";
+		if (t = ei && (self.URL || self.webkitURL).createObjectURL(ei), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(Qr), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent($r), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ti = 1e4, ni = { encodedInsertableStreams: !0 };
-function ri(e) {
-	return new ai(e);
+var ni = 1e4, ri = { encodedInsertableStreams: !0 };
+function ii(e) {
+	return new oi(e);
 }
-async function ii() {
+async function ai() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new ei();
+		e = new ti();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), ti), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), ni), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var ai = class {
+var oi = class {
 	hooks;
-	worker = new ei();
+	worker = new ti();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3799,18 +3804,18 @@ var ai = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && oi(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && si(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function oi(e) {
+async function si(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function j(e, t) {
+function A(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3819,7 +3824,7 @@ function j(e, t) {
 		}
 	};
 }
-function M(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3839,7 +3844,7 @@ function M(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function N(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3848,13 +3853,13 @@ function N(e, t) {
 		}
 	};
 }
-function P(e, t) {
-	return ci(e, t, (e, t) => t);
+function N(e, t) {
+	return li(e, t, (e, t) => t);
 }
-function si(e, t) {
+function ci(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ci(e, t, n) {
+function li(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3866,23 +3871,23 @@ function ci(e, t, n) {
 		}
 	};
 }
-function li(e) {
+function ui(e) {
 	return () => [e, 0];
 }
-function ui() {
+function di() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function F(e) {
+function P(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function I(e, t) {
+function F(e, t) {
 	return (n) => e(t(n));
 }
-function L(e, t) {
+function I(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3894,26 +3899,26 @@ function L(e, t) {
 		return [i, a];
 	};
 }
-function di(e) {
-	return (t) => L(e, (e) => e)(t);
+function fi(e) {
+	return (t) => I(e, (e) => e)(t);
 }
-var fi = [0, () => {}], pi = (e) => [1, (t, n) => {
+var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], mi = (e, t) => {
+}], hi = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, R = (e) => [2, (t, n) => {
+}, L = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], z = (e, t) => {
+}], R = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, B = (e) => [4, (t, n) => {
+}, z = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], hi = (e, t) => {
+}], B = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
@@ -3947,35 +3952,35 @@ function vi(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new O("Length too large to encode (max is 2^30 - 1)");
+	throw new D("Length too large to encode (max is 2^30 - 1)");
 }
 function yi(e, t = 0) {
-	if (t >= e.length) throw new O("Offset beyond buffer");
+	if (t >= e.length) throw new D("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new O("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new D("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new O("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new D("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new O("8-byte length not supported in this implementation");
+	throw new D("8-byte length not supported in this implementation");
 }
 var H = (e, t) => {
-	if (t >= e.length) throw new O("Offset beyond buffer");
+	if (t >= e.length) throw new D("Offset beyond buffer");
 	let { length: n, lengthFieldSize: r } = yi(e, t), i = r + n;
-	if (t + i > e.length) throw new O("Data length exceeds buffer");
+	if (t + i > e.length) throw new D("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function U(e) {
@@ -4008,30 +4013,30 @@ function W(e) {
 	};
 }
 function bi(e) {
-	return L([U(L([I(V, Pn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+	return I([U(I([F(V, Fn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
 function xi(e) {
-	return j(W(M([j(H, Nn), e], (e, t) => [e, t])), (e) => {
+	return A(W(j([A(H, Pn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
 function Si(e, t) {
-	return I(U(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+	return F(U(I([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
 function Ci(e, t) {
-	return j(W(M([e, t], (e, t) => [e, t])), (e) => {
+	return A(W(j([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
 function wi(e) {
-	return I(U(L([gi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+	return F(U(I([gi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
 function Ti(e) {
-	return j(W(M([_i, e], (e, t) => [e, t])), (e) => new Map(e));
+	return A(W(j([_i, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
 function Ei(e, t, n) {
@@ -4039,7 +4044,7 @@ function Ei(e, t, n) {
 }
 function Di(e, t) {
 	let n = new TextEncoder().encode(e);
-	return F(di([V, V]))([n, t]);
+	return P(fi([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
 function Oi(e) {
@@ -4057,7 +4062,7 @@ function Oi(e) {
 }
 function ki(e) {
 	return (t, n) => {
-		if (mi(t, n)?.[0] == 1) {
+		if (hi(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4107,13 +4112,13 @@ var Pi = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Fi = I(R, Ni(Pi)), Ii = N(z, Mi(Pi)), Li = {
+}, Fi = F(L, Ni(Pi)), Ii = M(R, Mi(Pi)), Li = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Ri = I(R, (e) => Li[e]), zi = N(z, Ai(Li));
+}, Ri = F(L, (e) => Li[e]), zi = M(R, Ai(Li));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function G(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4122,7 +4127,7 @@ function G(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Bi = (e) => typeof e == "number" ? R(e) : Ri(e), Vi = si(zi, z), Hi = L([Bi, V], (e) => [e.extensionType, e.extensionData]), Ui = M([Vi, H], (e, t) => ({
+var Bi = (e) => typeof e == "number" ? L(e) : Ri(e), Vi = ci(zi, R), Hi = I([Bi, V], (e) => [e.extensionType, e.extensionData]), Ui = j([Vi, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
@@ -4143,20 +4148,20 @@ function Ji(e) {
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
 async function Yi(e, t, n, r) {
-	return r.sign(e, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+	return r.sign(e, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 async function Xi(e, t, n, r, i) {
-	return i.verify(e, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+	return i.verify(e, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
+var Zi = { mls10: 1 }, Qi = F(L, (e) => Zi[e]), $i = M(R, Ai(Zi)), ea = {
 	basic: 1,
 	x509: 2
-}, ta = I(R, Ni(ea)), na = N(z, Mi(ea)), ra = L([
+}, ta = F(L, Ni(ea)), na = M(R, Mi(ea)), ra = I([
 	U(Qi),
 	U(Fi),
-	U(R),
-	U(R),
+	U(L),
+	U(L),
 	U(ta)
 ], (e) => [
 	e.versions,
@@ -4164,11 +4169,11 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), ia = M([
+]), ia = j([
 	W($i),
 	W(Ii),
-	W(z),
-	W(z),
+	W(R),
+	W(R),
 	W(na)
 ], (e, t, n, r, i) => ({
 	versions: e,
@@ -4176,19 +4181,19 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), aa = L([ta, V], (e) => [e.credentialType, e.identity]), oa = L([ta, U(V)], (e) => [e.credentialType, e.certificates]), sa = L([ta, V], (e) => [e.credentialType, e.data]), ca = (e) => {
+})), aa = I([ta, V], (e) => [e.credentialType, e.identity]), oa = I([ta, U(V)], (e) => [e.credentialType, e.certificates]), sa = I([ta, V], (e) => [e.credentialType, e.data]), ca = (e) => {
 	switch (e.credentialType) {
 		case "basic": return aa(e);
 		case "x509": return oa(e);
 		default: return sa(e);
 	}
-}, la = j(H, (e) => ({
+}, la = A(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), ua = j(W(H), (e) => ({
+})), ua = A(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), da = P(na, (e) => {
+})), da = N(na, (e) => {
 	switch (e) {
 		case "basic": return la;
 		case "x509": return ua;
@@ -4197,13 +4202,13 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, pa = I(pi, (e) => fa[e]), ma = N(mi, Ai(fa)), ha = L([gi, gi], (e) => [e.notBefore, e.notAfter]), ga = M([_i, _i], (e, t) => ({
+}, pa = F(mi, (e) => fa[e]), ma = M(hi, Ai(fa)), ha = I([gi, gi], (e) => [e.notBefore, e.notAfter]), ga = j([_i, _i], (e, t) => ({
 	notBefore: e,
 	notAfter: t
 })), _a = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, va = L([
+}, va = I([
 	V,
 	V,
 	ca,
@@ -4213,7 +4218,7 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ya = M([
+]), ya = j([
 	H,
 	H,
 	da,
@@ -4223,7 +4228,7 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), ba = L([
+})), ba = I([
 	pa,
 	ha,
 	U(Hi)
@@ -4231,7 +4236,7 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), xa = L([pa, U(Hi)], (e) => [e.leafNodeSource, e.extensions]), Sa = L([
+]), xa = I([pa, U(Hi)], (e) => [e.leafNodeSource, e.extensions]), Sa = I([
 	pa,
 	V,
 	U(Hi)
@@ -4245,35 +4250,35 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 		case "update": return xa(e);
 		case "commit": return Sa(e);
 	}
-}, wa = M([ga, W(Ui)], (e, t) => ({
+}, wa = j([ga, W(Ui)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ta = j(W(Ui), (e) => ({
+})), Ta = A(W(Ui), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Ea = M([H, W(Ui)], (e, t) => ({
+})), Ea = j([H, W(Ui)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Da = P(ma, (e) => {
+})), Da = N(ma, (e) => {
 	switch (e) {
 		case "key_package": return wa;
 		case "update": return Ta;
 		case "commit": return Ea;
 	}
-}), Oa = L([
+}), Oa = I([
 	xa,
 	V,
-	B
+	z
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), ka = L([
+]), ka = I([
 	Sa,
 	V,
-	B
+	z
 ], (e) => [
 	e,
 	e.groupId,
@@ -4284,31 +4289,31 @@ var Zi = { mls10: 1 }, Qi = I(R, (e) => Zi[e]), $i = N(z, Ai(Zi)), ea = {
 		case "update": return Oa(e);
 		case "commit": return ka(e);
 	}
-}, ja = M([
+}, ja = j([
 	Ta,
 	H,
-	hi
+	B
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ma = M([
+})), Ma = j([
 	Ea,
 	H,
-	hi
+	B
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-P(ma, (e) => {
+N(ma, (e) => {
 	switch (e) {
 		case "key_package": return wa;
 		case "update": return ja;
 		case "commit": return Ma;
 	}
 });
-var Na = L([va, Aa], (e) => [e, e]), Pa = L([
+var Na = I([va, Aa], (e) => [e, e]), Pa = I([
 	va,
 	Ca,
 	V
@@ -4316,7 +4321,7 @@ var Na = L([va, Aa], (e) => [e, e]), Pa = L([
 	e,
 	e,
 	e.signature
-]), Fa = M([
+]), Fa = j([
 	ya,
 	Da,
 	H
@@ -4324,7 +4329,7 @@ var Na = L([va, Aa], (e) => [e, e]), Pa = L([
 	...e,
 	...t,
 	signature: n
-})), Ia = N(Fa, (e) => e.leafNodeSource === "key_package" ? e : void 0), La = N(Fa, (e) => e.leafNodeSource === "commit" ? e : void 0), Ra = N(Fa, (e) => e.leafNodeSource === "update" ? e : void 0);
+})), Ia = M(Fa, (e) => e.leafNodeSource === "key_package" ? e : void 0), La = M(Fa, (e) => e.leafNodeSource === "commit" ? e : void 0), Ra = M(Fa, (e) => e.leafNodeSource === "update" ? e : void 0);
 function za(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
@@ -4348,23 +4353,23 @@ function za(e, t, n) {
 async function Ba(e, t, n) {
 	return {
 		...e,
-		signature: await Yi(t, "LeafNodeTBS", F(Na)(e), n)
+		signature: await Yi(t, "LeafNodeTBS", P(Na)(e), n)
 	};
 }
 async function Va(e, t, n) {
 	return {
 		...e,
-		signature: await Yi(t, "LeafNodeTBS", F(Na)(e), n)
+		signature: await Yi(t, "LeafNodeTBS", P(Na)(e), n)
 	};
 }
 function Ha(e, t, n, r) {
-	return Xi(e.signaturePublicKey, "LeafNodeTBS", F(Na)(za(e, t, n)), e.signature, r);
+	return Xi(e.signaturePublicKey, "LeafNodeTBS", P(Na)(za(e, t, n)), e.signature, r);
 }
 function Ua(e, t) {
-	return Xi(e.signaturePublicKey, "LeafNodeTBS", F(Na)(e), e.signature, t);
+	return Xi(e.signaturePublicKey, "LeafNodeTBS", P(Na)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Wa = L([
+var Wa = I([
 	Qi,
 	Fi,
 	V,
@@ -4376,7 +4381,7 @@ var Wa = L([
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ga = M([
+]), Ga = j([
 	$i,
 	Ii,
 	H,
@@ -4388,21 +4393,21 @@ var Wa = L([
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Ka = L([Wa, V], (e) => [e, e.signature]), qa = M([Ga, H], (e, t) => ({
+})), Ka = I([Wa, V], (e) => [e, e.signature]), qa = j([Ga, H], (e, t) => ({
 	...e,
 	signature: t
 }));
 async function Ja(e, t, n) {
 	return {
 		...e,
-		signature: await Yi(t, "KeyPackageTBS", F(Wa)(e), n)
+		signature: await Yi(t, "KeyPackageTBS", P(Wa)(e), n)
 	};
 }
 async function Ya(e, t) {
-	return Xi(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(Wa)(e), e.signature, t);
+	return Xi(e.leafNode.signaturePublicKey, "KeyPackageTBS", P(Wa)(e), e.signature, t);
 }
 function Xa(e, t) {
-	return Ei("MLS 1.0 KeyPackage Reference", F(Ka)(e), t);
+	return Ei("MLS 1.0 KeyPackage Reference", P(Ka)(e), t);
 }
 async function Za(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
@@ -4431,8 +4436,8 @@ async function Za(e, t, n, r, i, a, o) {
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
 function K(e, t, n, r, i) {
-	return i.expand(e, F(di([
-		R,
+	return i.expand(e, P(fi([
+		L,
 		V,
 		V
 	]))([
@@ -4445,17 +4450,17 @@ async function q(e, t, n) {
 	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
 async function Qa(e, t, n, r, i) {
-	return K(e, t, F(B)(n), r, i);
+	return K(e, t, P(z)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
 var $a = {
 	external: 1,
 	resumption: 2
-}, eo = I(pi, (e) => $a[e]), to = N(mi, Ai($a)), no = {
+}, eo = F(mi, (e) => $a[e]), to = M(hi, Ai($a)), no = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, ro = I(pi, (e) => no[e]), io = N(mi, Ai(no)), ao = L([eo, V], (e) => [e.psktype, e.pskId]), oo = L([
+}, ro = F(mi, (e) => no[e]), io = M(hi, Ai(no)), ao = I([eo, V], (e) => [e.psktype, e.pskId]), oo = I([
 	eo,
 	ro,
 	V,
@@ -4465,7 +4470,7 @@ var $a = {
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), so = M([
+]), so = j([
 	io,
 	H,
 	_i
@@ -4478,24 +4483,24 @@ var $a = {
 		case "external": return ao(e);
 		case "resumption": return oo(e);
 	}
-}, lo = P(to, (e) => {
+}, lo = N(to, (e) => {
 	switch (e) {
-		case "external": return j(H, (t) => ({
+		case "external": return A(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return j(so, (t) => ({
+		case "resumption": return A(so, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), uo = L([co, V], (e) => [e, e.pskNonce]), fo = M([lo, H], (e, t) => ({
+}), uo = I([co, V], (e) => [e, e.pskNonce]), fo = j([lo, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), po = L([
+})), po = I([
 	uo,
-	R,
-	R
+	L,
+	L
 ], (e) => [
 	e.id,
 	e.index,
@@ -4503,7 +4508,7 @@ var $a = {
 ]);
 async function mo(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", F(po)({
+	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", P(po)({
 		id: t,
 		index: r,
 		count: i
@@ -4518,7 +4523,7 @@ var ho = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, go = I(R, (e) => ho[e]), _o = N(z, Ai(ho)), vo = I(Ka, (e) => e.keyPackage), yo = j(qa, (e) => ({ keyPackage: e })), bo = I(Pa, (e) => e.leafNode), xo = j(Ra, (e) => ({ leafNode: e })), So = I(B, (e) => e.removed), Co = j(hi, (e) => ({ removed: e })), wo = I(uo, (e) => e.preSharedKeyId), To = j(fo, (e) => ({ preSharedKeyId: e })), Eo = L([
+}, go = F(L, (e) => ho[e]), _o = M(R, Ai(ho)), vo = F(Ka, (e) => e.keyPackage), yo = A(qa, (e) => ({ keyPackage: e })), bo = F(Pa, (e) => e.leafNode), xo = A(Ra, (e) => ({ leafNode: e })), So = F(z, (e) => e.removed), Co = A(B, (e) => ({ removed: e })), wo = F(uo, (e) => e.preSharedKeyId), To = A(fo, (e) => ({ preSharedKeyId: e })), Eo = I([
 	V,
 	Qi,
 	Fi,
@@ -4528,7 +4533,7 @@ var ho = {
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Do = M([
+]), Do = j([
 	H,
 	$i,
 	Ii,
@@ -4538,7 +4543,7 @@ var ho = {
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Oo = I(V, (e) => e.kemOutput), ko = j(H, (e) => ({ kemOutput: e })), Ao = I(U(Hi), (e) => e.extensions), jo = j(W(Ui), (e) => ({ extensions: e })), Mo = L([go, vo], (e) => [e.proposalType, e.add]), No = L([go, bo], (e) => [e.proposalType, e.update]), Po = L([go, So], (e) => [e.proposalType, e.remove]), Fo = L([go, wo], (e) => [e.proposalType, e.psk]), Io = L([go, Eo], (e) => [e.proposalType, e.reinit]), Lo = L([go, Oo], (e) => [e.proposalType, e.externalInit]), Ro = L([go, Ao], (e) => [e.proposalType, e.groupContextExtensions]), zo = L([R, V], (e) => [e.proposalType, e.proposalData]), Bo = (e) => {
+})), Oo = F(V, (e) => e.kemOutput), ko = A(H, (e) => ({ kemOutput: e })), Ao = F(U(Hi), (e) => e.extensions), jo = A(W(Ui), (e) => ({ extensions: e })), Mo = I([go, vo], (e) => [e.proposalType, e.add]), No = I([go, bo], (e) => [e.proposalType, e.update]), Po = I([go, So], (e) => [e.proposalType, e.remove]), Fo = I([go, wo], (e) => [e.proposalType, e.psk]), Io = I([go, Eo], (e) => [e.proposalType, e.reinit]), Lo = I([go, Oo], (e) => [e.proposalType, e.externalInit]), Ro = I([go, Ao], (e) => [e.proposalType, e.groupContextExtensions]), zo = I([L, V], (e) => [e.proposalType, e.proposalData]), Bo = (e) => {
 	switch (e.proposalType) {
 		case "add": return Mo(e);
 		case "update": return No(e);
@@ -4549,35 +4554,35 @@ var ho = {
 		case "group_context_extensions": return Ro(e);
 		default: return zo(e);
 	}
-}, Vo = j(yo, (e) => ({
+}, Vo = A(yo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Ho = j(xo, (e) => ({
+})), Ho = A(xo, (e) => ({
 	proposalType: "update",
 	update: e
-})), Uo = j(Co, (e) => ({
+})), Uo = A(Co, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Wo = j(To, (e) => ({
+})), Wo = A(To, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Go = j(Do, (e) => ({
+})), Go = A(Do, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Ko = j(ko, (e) => ({
+})), Ko = A(ko, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), qo = j(jo, (e) => ({
+})), qo = A(jo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
 function Jo(e) {
-	return j(H, (t) => ({
+	return A(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Yo = si(P(_o, (e) => {
+var Yo = ci(N(_o, (e) => {
 	switch (e) {
 		case "add": return Vo;
 		case "update": return Ho;
@@ -4587,21 +4592,21 @@ var Yo = si(P(_o, (e) => {
 		case "external_init": return Ko;
 		case "group_context_extensions": return qo;
 	}
-}), P(z, (e) => Jo(e))), Xo = {
+}), N(R, (e) => Jo(e))), Xo = {
 	proposal: 1,
 	reference: 2
-}, Zo = I(pi, (e) => Xo[e]), Qo = N(mi, Ai(Xo)), $o = L([Zo, Bo], (e) => [e.proposalOrRefType, e.proposal]), es = L([Zo, V], (e) => [e.proposalOrRefType, e.reference]), ts = (e) => {
+}, Zo = F(mi, (e) => Xo[e]), Qo = M(hi, Ai(Xo)), $o = I([Zo, Bo], (e) => [e.proposalOrRefType, e.proposal]), es = I([Zo, V], (e) => [e.proposalOrRefType, e.reference]), ts = (e) => {
 	switch (e.proposalOrRefType) {
 		case "proposal": return $o(e);
 		case "reference": return es(e);
 	}
-}, ns = P(Qo, (e) => {
+}, ns = N(Qo, (e) => {
 	switch (e) {
-		case "proposal": return j(Yo, (t) => ({
+		case "proposal": return A(Yo, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return j(H, (t) => ({
+		case "reference": return A(H, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
@@ -4609,13 +4614,13 @@ var Yo = si(P(_o, (e) => {
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
 function rs(e, t, n, r, i) {
-	return i.seal(e, r, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+	return i.seal(e, r, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
 function is(e, t, n, r, i, a) {
-	return a.open(e, r, i, F(di([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+	return a.open(e, r, i, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var as = L([
+var as = I([
 	Qi,
 	Fi,
 	V,
@@ -4631,7 +4636,7 @@ var as = L([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), os = M([
+]), os = j([
 	$i,
 	Ii,
 	H,
@@ -4650,27 +4655,27 @@ var as = L([
 }));
 async function ss(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return K(await n.extract(t, i), "epoch", F(as)(e), n.size, n);
+	return K(await n.extract(t, i), "epoch", P(as)(e), n.size, n);
 }
 async function cs(e, t, n, r) {
-	return K(await r.extract(t, n), "joiner", F(as)(e), r.size, r);
+	return K(await r.extract(t, n), "joiner", P(as)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
 var ls = {
 	leaf: 1,
 	parent: 2
-}, us = I(pi, (e) => ls[e]), ds = N(mi, Ai(ls)), fs = L([
+}, us = F(mi, (e) => ls[e]), ds = M(hi, Ai(ls)), fs = I([
 	V,
 	V,
-	U(B)
+	U(z)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), ps = M([
+]), ps = j([
 	H,
 	H,
-	W(hi)
+	W(B)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4718,16 +4723,16 @@ function bs(e) {
 }
 function xs(e) {
 	let t = hs(e);
-	if (t === 0) throw new k("leaf node has no children");
+	if (t === 0) throw new O("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
 function Ss(e) {
 	let t = hs(e);
-	if (t === 0) throw new k("leaf node has no children");
+	if (t === 0) throw new O("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
 function Cs(e, t) {
-	if (e === bs(t)) throw new k("root node has no parent");
+	if (e === bs(t)) throw new O("root node has no parent");
 	let n = hs(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
@@ -4753,16 +4758,16 @@ function Ds(e, t, n) {
 // node_modules/ts-mls/dist/src/ratchetTree.js
 var Os = (e) => {
 	switch (e.nodeType) {
-		case "parent": return L([us, fs], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return L([us, Pa], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return I([us, fs], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return I([us, Pa], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, ks = P(ds, (e) => {
+}, ks = N(ds, (e) => {
 	switch (e) {
-		case "parent": return j(ps, (t) => ({
+		case "parent": return A(ps, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return j(Fa, (t) => ({
+		case "leaf": return A(Fa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
@@ -4775,7 +4780,7 @@ function As(e) {
 	}
 }
 function js(e) {
-	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
+	if (e[e.length - 1] === void 0) throw new O("The last node in the ratchet tree must be non-blank.");
 	let t = Ms(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
@@ -4790,7 +4795,7 @@ function Ns(e) {
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Ps = I(U(Oi(Os)), Ns), Fs = j(W(ki(ks)), js);
+var Ps = F(U(Oi(Os)), Ns), Fs = A(W(ki(ks)), js);
 function Is(e) {
 	let t = e.findIndex((e, t) => e === void 0 && gs(J(t)));
 	if (!(t < 0)) return J(t);
@@ -4895,7 +4900,7 @@ function qs(e, t, n) {
 		i = Cs(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new k("Expected parent node");
+			if (t.nodeType === "leaf") throw new O("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
@@ -4907,8 +4912,8 @@ function Js(e, t) {
 function Ys(e, t) {
 	let n = e.findIndex((e, n) => {
 		if (gs(J(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return G(F(Pa)(e.leaf), F(Pa)(t));
+			if (e.nodeType === "parent") throw new O("Found parent node in leaf node position");
+			return G(P(Pa)(e.leaf), P(Pa)(t));
 		}
 		return !1;
 	});
@@ -4916,23 +4921,23 @@ function Ys(e, t) {
 }
 function Xs(e, t) {
 	let n = e[X(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new D("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new E("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Zs = L([
+var Zs = I([
 	us,
-	B,
+	z,
 	Oi(Pa)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Qs = M([hi, ki(Fa)], (e, t) => ({
+]), Qs = j([B, ki(Fa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), $s = L([
+})), $s = I([
 	us,
 	Oi(fs),
 	V,
@@ -4942,7 +4947,7 @@ var Zs = L([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), ec = M([
+]), ec = j([
 	ki(ps),
 	H,
 	H
@@ -4952,7 +4957,7 @@ var Zs = L([
 	leftHash: t,
 	rightHash: n
 }));
-P(ds, (e) => {
+N(ds, (e) => {
 	switch (e) {
 		case "leaf": return Qs;
 		case "parent": return ec;
@@ -4964,8 +4969,8 @@ async function tc(e, t) {
 async function nc(e, t, n) {
 	if (gs(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		let i = F(Zs)({
+		if (r?.nodeType === "parent") throw new O("Somehow found parent node in leaf position");
+		let i = P(Zs)({
 			nodeType: "leaf",
 			leafIndex: _s(t),
 			leafNode: r?.leaf
@@ -4974,18 +4979,18 @@ async function nc(e, t, n) {
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
+		if (r?.nodeType === "leaf") throw new O("Somehow found leaf node in parent position");
 		let i = await nc(e, xs(t), n), a = await nc(e, Ss(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(F($s)(o));
+		return await n.digest(P($s)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var rc = L([
+var rc = I([
 	V,
 	V,
 	V
@@ -5011,7 +5016,7 @@ function oc(e, t) {
 			let n = e[a];
 			if (n === void 0) continue;
 			let [r, i] = await cc(e, a, t);
-			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
+			if (i === void 0) throw new O("Reached root before completing parent hash coeverage");
 			let s = sc(n);
 			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
@@ -5035,28 +5040,28 @@ async function cc(e, t, n) {
 	let i = Js(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
 	let o = t < i ? Ss(i) : xs(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
+	if (a === void 0 || a.nodeType === "leaf") throw new O("Expected non-blank parent Node");
 	let s = await nc(Ks(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(F(rc)(c)), i];
+	return [await n.digest(P(rc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var lc = L([V, V], (e) => [e.kemOutput, e.ciphertext]), uc = M([H, H], (e, t) => ({
+var lc = I([V, V], (e) => [e.kemOutput, e.ciphertext]), uc = j([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), dc = L([V, U(lc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), fc = M([H, W(uc)], (e, t) => ({
+})), dc = I([V, U(lc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), fc = j([H, W(uc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), pc = L([Pa, U(dc)], (e) => [e.leafNode, e.nodes]), mc = M([La, W(fc)], (e, t) => ({
+})), pc = I([Pa, U(dc)], (e) => [e.leafNode, e.nodes]), mc = j([La, W(fc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
 async function hc(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
+	if (o === void 0 || o.nodeType === "parent") throw new O("Expected non-blank leaf node");
 	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Gs(t, e), d = e.slice();
 	yc(d, t);
 	let [f, p] = await vc(u, s, t, d, i, new Set(a)), m = await _c(u, p, i), h = await cc(m, X(t), i.hash), g = await Ba({
@@ -5093,7 +5098,7 @@ function gc(e, t, n, r) {
 	return async (i) => ({
 		hpkePublicKey: As(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await rs(await r.hpke.importPublicKey(As(e[t])), "UpdatePathNode", F(as)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await rs(await r.hpke.importPublicKey(As(e[t])), "UpdatePathNode", P(as)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5104,7 +5109,7 @@ function gc(e, t, n, r) {
 async function _c(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
 		let { nodeIndex: i } = e[r], a = await cc(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
+		if (o === void 0 || o.nodeType === "leaf") throw new O("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5142,10 +5147,10 @@ function yc(e, t) {
 async function bc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
-		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new D("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new O("Leaf node not defined or is parent");
+		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new E("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new D("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new E("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[X(t)] = {
 		nodeType: "leaf",
@@ -5154,7 +5159,7 @@ async function bc(e, t, n, r, i = !1) {
 	let o = Ws(t, e).reverse();
 	yc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new D("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new E("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
 		let n = await cc(a, t, r);
 		a[t] = {
@@ -5166,13 +5171,13 @@ async function bc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await cc(a, X(t), r))[0], n.leafNode.parentHash)) throw new D("Parent hash did not match the UpdatePath");
+	if (!G((await cc(a, X(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
 	return a;
 }
 function xc(e, t, n) {
 	let r = Gs(n, e);
 	for (let { nodeIndex: n } of r) if (Ds(X(t), n, e.length)) return n;
-	throw new D("Could not find common ancestor");
+	throw new E("Could not find common ancestor");
 }
 function Sc(e, t, n, r) {
 	let i = Gs(n, e);
@@ -5181,54 +5186,54 @@ function Sc(e, t, n, r) {
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new D("Could not find common ancestor");
+	throw new E("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Cc = L([U(ts), Oi(pc)], (e) => [e.proposals, e.path]), wc = M([W(ns), ki(mc)], (e, t) => ({
+var Cc = I([U(ts), Oi(pc)], (e) => [e.proposals, e.path]), wc = j([W(ns), ki(mc)], (e, t) => ({
 	proposals: e,
 	path: t
 })), Tc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Ec = I(pi, (e) => Tc[e]), Dc = N(mi, Ai(Tc)), Oc = {
+}, Ec = F(mi, (e) => Tc[e]), Dc = M(hi, Ai(Tc)), Oc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, kc = (e) => I(R, (e) => Oc[e])(e), Ac = N(z, Ai(Oc)), jc = {
+}, kc = (e) => F(L, (e) => Oc[e])(e), Ac = M(R, Ai(Oc)), jc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Mc = I(pi, (e) => jc[e]), Nc = N(mi, Ai(jc)), Pc = (e) => {
+}, Mc = F(mi, (e) => jc[e]), Nc = M(hi, Ai(jc)), Pc = (e) => {
 	switch (e.senderType) {
-		case "member": return L([Mc, B], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return L([Mc, B], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return I([Mc, z], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return I([Mc, z], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
 		case "new_member_commit": return Mc(e.senderType);
 	}
-}, Fc = P(Nc, (e) => {
+}, Fc = N(Nc, (e) => {
 	switch (e) {
-		case "member": return j(hi, (t) => ({
+		case "member": return A(B, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return j(hi, (t) => ({
+		case "external": return A(B, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return A(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
 function Ic(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Lc = L([
-	B,
-	B,
+var Lc = I([
+	z,
+	z,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -5236,7 +5241,7 @@ var Lc = L([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Rc = L([
+]), Rc = I([
 	V,
 	gi,
 	Ec
@@ -5257,22 +5262,22 @@ async function Vc(e, t, n) {
 	return await K(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Hc = L([Ec, V], (e) => [e.contentType, e.applicationData]), Uc = L([Ec, Bo], (e) => [e.contentType, e.proposal]), Wc = L([Ec, Cc], (e) => [e.contentType, e.commit]), Gc = (e) => {
+var Hc = I([Ec, V], (e) => [e.contentType, e.applicationData]), Uc = I([Ec, Bo], (e) => [e.contentType, e.proposal]), Wc = I([Ec, Cc], (e) => [e.contentType, e.commit]), Gc = (e) => {
 	switch (e.contentType) {
 		case "application": return Hc(e);
 		case "proposal": return Uc(e);
 		case "commit": return Wc(e);
 	}
-}, Kc = j(H, (e) => ({
+}, Kc = A(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), qc = j(Yo, (e) => ({
+})), qc = A(Yo, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Jc = j(wc, (e) => ({
+})), Jc = A(wc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Yc = P(Dc, (e) => {
+})), Yc = N(Dc, (e) => {
 	switch (e) {
 		case "application": return Kc;
 		case "proposal": return qc;
@@ -5288,7 +5293,7 @@ function Xc(e, t, n) {
 		context: n
 	};
 }
-var Zc = L([
+var Zc = I([
 	V,
 	gi,
 	Pc,
@@ -5300,7 +5305,7 @@ var Zc = L([
 	e.sender,
 	e.authenticatedData,
 	e
-]), Qc = M([
+]), Qc = j([
 	H,
 	_i,
 	Fc,
@@ -5312,7 +5317,7 @@ var Zc = L([
 	sender: n,
 	authenticatedData: r,
 	...i
-})), $c = L([
+})), $c = I([
 	Qi,
 	kc,
 	Zc,
@@ -5321,7 +5326,7 @@ var Zc = L([
 			case "member":
 			case "new_member_commit": return as(e.context);
 			case "external":
-			case "new_member_proposal": return fi;
+			case "new_member_proposal": return pi;
 		}
 	}
 ], (e) => [
@@ -5333,30 +5338,30 @@ var Zc = L([
 	switch (e.contentType) {
 		case "commit": return tl(e);
 		case "application":
-		case "proposal": return fi;
+		case "proposal": return pi;
 	}
-}, tl = I(V, (e) => e.confirmationTag), nl = L([V, el], (e) => [e.signature, e]), rl = j(H, (e) => ({
+}, tl = F(V, (e) => e.confirmationTag), nl = I([V, el], (e) => [e.signature, e]), rl = A(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
 function il(e) {
 	switch (e) {
-		case "commit": return M([H, rl], (e, t) => ({
+		case "commit": return j([H, rl], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return j(H, (t) => ({
+		case "proposal": return A(H, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
 async function al(e, t, n, r, i, a) {
-	return Xi(e, "FramedContentTBS", F($c)(Xc(n, t, i)), r.signature, a);
+	return Xi(e, "FramedContentTBS", P($c)(Xc(n, t, i)), r.signature, a);
 }
 function ol(e, t, n) {
-	return Yi(e, "FramedContentTBS", F($c)(t), n);
+	return Yi(e, "FramedContentTBS", P($c)(t), n);
 }
 function sl(e, t, n) {
 	return n.mac(e, t);
@@ -5385,7 +5390,7 @@ async function ll(e, t, n, r, i, a, o) {
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var ul = L([
+var ul = I([
 	kc,
 	Zc,
 	nl
@@ -5394,42 +5399,42 @@ var ul = L([
 	e.content,
 	e.auth
 ]);
-P(Qc, (e) => j(il(e.contentType), (t) => ({
+N(Qc, (e) => A(il(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var dl = L([$c, nl], (e) => [e.contentTbs, e.auth]);
+var dl = I([$c, nl], (e) => [e.contentTbs, e.auth]);
 function fl(e, t, n) {
-	return n.mac(e, F(dl)(t));
+	return n.mac(e, P(dl)(t));
 }
 function pl(e, t, n, r) {
-	return r.verifyMac(e, n, F(dl)(t));
+	return r.verifyMac(e, n, P(dl)(t));
 }
 function ml(e, t) {
-	return Ei("MLS 1.0 Proposal Reference", F(ul)(e), t);
+	return Ei("MLS 1.0 Proposal Reference", P(ul)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var hl = L([
+var hl = I([
 	as,
 	U(Hi),
 	V,
-	B
+	z
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), gl = M([
+]), gl = j([
 	os,
 	W(Ui),
 	H,
-	hi
+	B
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), _l = L([hl, V], (e) => [e, e.signature]), vl = M([gl, H], (e, t) => ({
+})), _l = I([hl, V], (e) => [e, e.signature]), vl = j([gl, H], (e, t) => ({
 	...e,
 	signature: t
 }));
@@ -5437,19 +5442,19 @@ function yl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
 		let e = Fs(t.extensionData, 0);
-		if (e === void 0) throw new O("Could not decode RatchetTree");
+		if (e === void 0) throw new D("Could not decode RatchetTree");
 		return e[0];
 	}
 }
 async function bl(e, t, n) {
-	let r = await Yi(t, "GroupInfoTBS", F(hl)(e), n);
+	let r = await Yi(t, "GroupInfoTBS", P(hl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
 function xl(e, t, n) {
-	return Xi(t, "GroupInfoTBS", F(hl)(e), e.signature, n);
+	return Xi(t, "GroupInfoTBS", P(hl)(e), e.signature, n);
 }
 async function Sl(e, t, n, r) {
 	let i = await q(await ss(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
@@ -5487,23 +5492,23 @@ async function Dl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ol = L([
+var Ol = I([
 	V,
-	B,
-	Si(B, V)
+	z,
+	Si(z, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), kl = M([
+]), kl = j([
 	H,
-	hi,
-	Ci(hi, H)
+	B,
+	Ci(B, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Al = L([Ol, Ol], (e) => [e.handshake, e.application]), jl = M([kl, kl], (e, t) => ({
+})), Al = I([Ol, Ol], (e) => [e.handshake, e.application]), jl = j([kl, kl], (e, t) => ({
 	handshake: e,
 	application: t
 })), Ml = U(Al), Nl = W(jl);
@@ -5533,7 +5538,7 @@ async function Il(e, t, n) {
 async function Ll(e, t, n) {
 	if (gs(t)) return e;
 	let r = xs(t), i = Ss(t), a = e[t];
-	if (a === void 0) throw new k("Bad node index for secret tree");
+	if (a === void 0) throw new O("Bad node index for secret tree");
 	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
 	return e[r] = o, e[i] = s, Ll(await Ll(e, r, n), i, n);
 }
@@ -5546,12 +5551,12 @@ async function zl(e, t, n) {
 async function Bl(e, t, n, r) {
 	let i = await Rl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new D("Reuse guard or nonce incorrect length");
+	else throw new E("Reuse guard or nonce incorrect length");
 	return i;
 }
 async function Vl(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new k("Bad node index for secret tree");
+	if (i === void 0) throw new O("Bad node index for secret tree");
 	return Hl(i, t, Gl(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
 async function Hl(e, t, n, r, i, a, o, s) {
@@ -5605,7 +5610,7 @@ async function Kl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var ql = L([
+var ql = I([
 	kc,
 	Zc,
 	V
@@ -5623,7 +5628,7 @@ function Yl(e, t, n) {
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Xl = L([
+var Xl = I([
 	V,
 	Oi(V),
 	U(uo)
@@ -5631,7 +5636,7 @@ var Xl = L([
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Zl = M([
+]), Zl = j([
 	H,
 	ki(H),
 	W(fo)
@@ -5639,10 +5644,10 @@ var Xl = L([
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Ql = L([V, lc], (e) => [e.newMember, e.encryptedGroupSecrets]), $l = M([H, uc], (e, t) => ({
+})), Ql = I([V, lc], (e) => [e.newMember, e.encryptedGroupSecrets]), $l = j([H, uc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), eu = L([
+})), eu = I([
 	Fi,
 	U(Ql),
 	V
@@ -5650,7 +5655,7 @@ var Xl = L([
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), tu = M([
+]), tu = j([
 	Ii,
 	W($l),
 	H
@@ -5667,18 +5672,18 @@ function ru(e, t) {
 }
 async function iu(e, t, n) {
 	let r = await ru(t, n), i = await nu(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, F(_l)(e));
+	return await n.hpke.encryptAead(r, i, void 0, P(_l)(e));
 }
 async function au(e, t, n, r) {
 	let i = await Cl(t, n, r.kdf), a = await ru(i, r), o = await nu(i, r);
 	return vl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
 function ou(e, t, n, r) {
-	return rs(e, "Welcome", t, F(Xl)(n), r);
+	return rs(e, "Welcome", t, P(Xl)(n), r);
 }
 async function su(e, t, n, r) {
 	let i = n.secrets.find((e) => G(e.newMember, t));
-	if (i === void 0) throw new D("No matching secret found");
+	if (i === void 0) throw new E("No matching secret found");
 	return Zl(await is(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
@@ -5690,7 +5695,7 @@ function cu(e) {
 }
 async function lu(e, t, n, r) {
 	let i = bs(Z(e.length)), a = (await uu(e, t, n, r))[i];
-	if (a === void 0) throw new k("Could not find secret for root");
+	if (a === void 0) throw new O("Could not find secret for root");
 	return q(a, "path", r);
 }
 async function uu(e, t, n, r) {
@@ -5701,7 +5706,7 @@ async function uu(e, t, n, r) {
 	}
 	return o;
 }
-Si(B, V), Ci(hi, H);
+Si(z, V), Ci(B, H);
 function du(e, t) {
 	return {
 		...e,
@@ -5731,13 +5736,13 @@ async function pu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var mu = L([Bo, Oi(B)], (e) => [e.proposal, e.senderLeafIndex]), hu = M([Yo, ki(hi)], (e, t) => ({
+var mu = I([Bo, Oi(z)], (e) => [e.proposal, e.senderLeafIndex]), hu = j([Yo, ki(B)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
 bi(mu), xi(hu);
 function gu(e, t, n, r) {
-	let i = Nn(e);
+	let i = Pn(e);
 	return {
 		...t,
 		[i]: {
@@ -5751,7 +5756,7 @@ var _u = { findPsk(e) {} };
 async function vu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new D("Could not find pskId referenced in proposal");
+		if (c === void 0) throw new E("Could not find pskId referenced in proposal");
 		return [await mo(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
@@ -5760,9 +5765,9 @@ function yu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var bu = M([
-	W(z),
-	W(z),
+var bu = j([
+	W(R),
+	W(R),
 	W(na)
 ], (e, t, n) => ({
 	extensionTypes: e,
@@ -5798,22 +5803,22 @@ var Du = {
 	keyPackageEqualityConfig: Su,
 	paddingConfig: Tu,
 	authService: xu
-}, Ou = M([H, da], (e, t) => ({
+}, Ou = j([H, da], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-P(j(H, (e) => new TextDecoder().decode(e)), (e) => {
+N(A(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return li({ kind: "active" });
-		case "suspendedPendingReinit": return j(Do, (e) => ({
+		case "active": return ui({ kind: "active" });
+		case "suspendedPendingReinit": return A(Do, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return li({ kind: "removedFromGroup" });
-		default: return ui();
+		case "removedFromGroup": return ui({ kind: "removedFromGroup" });
+		default: return di();
 	}
 });
-var ku = L([
+var ku = I([
 	V,
 	Ml,
 	Ps,
@@ -5825,7 +5830,7 @@ var ku = L([
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Au = M([
+]), Au = j([
 	H,
 	Nl,
 	Fs,
@@ -5840,8 +5845,8 @@ var ku = L([
 }));
 wi(ku), Ti(Au), wi(ku);
 function ju(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Hn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Hn("Cannot send messages after being removed from group");
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Un("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Un("Cannot send messages after being removed from group");
 }
 var Mu = {
 	add: [],
@@ -5856,20 +5861,20 @@ function Nu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
 async function Pu(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new D("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new D("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new D("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new D("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== _s(J(i)))))) return new D("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Ki(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new D("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(F(uo)(t.proposal.psk.preSharedKeyId), F(uo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new D("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new D("Commit cannot contain multiple GroupContextExtensions proposals");
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new E("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new E("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new E("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new E("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== _s(J(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Ki(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(P(uo)(t.proposal.psk.preSharedKeyId), P(uo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new E("Commit cannot contain multiple GroupContextExtensions proposals");
 	let o = Nu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
 		let t = bu(s.extensionData, 0);
-		if (t === void 0) return new O("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Iu(t[0], e.leaf.capabilities))) return new D("Not all members support required capabilities");
-		if (!e.add.every((e) => Iu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new D("Commit contains add proposals of member without required capabilities");
+		if (t === void 0) return new D("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Iu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
+		if (!e.add.every((e) => Iu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
 	}
 	return await Fu(o, i);
 }
@@ -5877,8 +5882,8 @@ async function Fu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
 		let n = Ou(e.extensionData, 0);
-		if (n === void 0) return new O("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new D("Could not validate external credential");
+		if (n === void 0) return new D("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new E("Could not validate external credential");
 	}
 }
 function Iu(e, t) {
@@ -5889,41 +5894,41 @@ async function Lu(e, t, n, r, i, a) {
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!gs(u)) return new D("Received Ratchet Tree is not structurally sound");
-			let e = Nn(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new D("hpke keys not unique");
+			if (!gs(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let e = Pn(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new E("hpke keys not unique");
 			o.add(e);
-			let i = Nn(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new D("signature keys not unique");
+			let i = Pn(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new E("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
 			let d = l.leaf.leafNodeSource === "key_package" ? await Vu(l.leaf, t, !1, n, r, a.signature) : await Ru(l.leaf, _s(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (gs(u)) return new D("Received Ratchet Tree is not structurally sound");
-			let t = Nn(l.parent.hpkePublicKey);
-			if (o.has(t)) return new D("hpke keys not unique");
+			if (gs(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let t = Pn(l.parent.hpkePublicKey);
+			if (o.has(t)) return new E("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
 				let n = Y(t), r = Ts(X(n), Z(e.length));
-				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new D("Unmerged leaf did not represent a non-blank descendant leaf node");
+				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new E("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new k("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new D("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new O("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new E("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new D("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new E("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await ac(e, a.hash)) return new Un("Unable to verify parent hash");
-	if (!G(i, await tc(e, a.hash))) return new D("Unable to verify tree hash");
+	if (!await ac(e, a.hash)) return new Wn("Unable to verify parent hash");
+	if (!G(i, await tc(e, a.hash))) return new E("Unable to verify tree hash");
 }
 async function Ru(e, t, n, r, i) {
-	if (!await Ha(e, n.groupId, t, i)) return new Un("Could not verify leaf node signature");
+	if (!await Ha(e, n.groupId, t, i)) return new Wn("Could not verify leaf node signature");
 	let a = await Bu(e, n, r);
 	if (a !== void 0) return a;
 }
@@ -5931,20 +5936,20 @@ function zu(e) {
 	if (e !== void 0) throw e;
 }
 async function Bu(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new D("Could not validate credential");
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new E("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
 		let t = bu(r.extensionData, 0);
-		if (t === void 0) return new O("Could not decode required_capabilities");
-		if (!Iu(t[0], e.capabilities)) return new D("LeafNode does not support required capabilities");
+		if (t === void 0) return new D("Could not decode required_capabilities");
+		if (!Iu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
 	}
-	if (!Ki(e.extensions, e.capabilities)) return new D("LeafNode contains extension not listed in capabilities");
+	if (!Ki(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
 }
 async function Vu(e, t, n, r, i, a) {
-	if (!await Ua(e, a)) return new Un("Could not verify leaf node signature");
+	if (!await Ua(e, a)) return new Wn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new D("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new E("Current time not within Lifetime");
 	}
 	let o = await Bu(e, t, i);
 	if (o !== void 0) return o;
@@ -5952,40 +5957,40 @@ async function Vu(e, t, n, r, i, a) {
 async function Hu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new D("LeafNode has credential that is not supported by member of the group");
-		let e = Nn(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new D("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new E("LeafNode has credential that is not supported by member of the group");
+		let e = Pn(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
-		let s = Nn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== _s(J(a))) return new D("signature keys not unique");
+		let s = Pn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== _s(J(a))) return new E("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Nn(o.parent.hpkePublicKey);
-		if (r.has(e)) return new D("hpke keys not unique");
+		let e = Pn(o.parent.hpkePublicKey);
+		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
 	}
 }
 async function Uu(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new D("Invalid CipherSuite");
-	if (e.version !== t.version) return new D("Invalid mls version");
+	if (e.cipherSuite !== t.cipherSuite) return new E("Invalid CipherSuite");
+	if (e.version !== t.version) return new E("Invalid mls version");
 	let s = await Hu(n, e.leafNode);
 	if (s !== void 0) return s;
 	let c = await Vu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Ya(e, o)) return new Un("Invalid keypackage signature");
-	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new D("Cannot have identicial init and encryption keys");
+	if (!await Ya(e, o)) return new Wn("Invalid keypackage signature");
+	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new E("Cannot have identicial init and encryption keys");
 }
 function Wu(e, t, n) {
-	if (e.length !== 1) return new D("Reinit proposal needs to be commited by itself");
-	if (Zi[t.version] < Zi[n.version]) return new D("A ReInit proposal cannot use a version less than the version for the current group");
+	if (e.length !== 1) return new E("Reinit proposal needs to be commited by itself");
+	if (Zi[t.version] < Zi[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
 }
 function Gu(e) {
-	if (e.external_init.length > 1) return new D("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new D("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new D("Invalid proposals");
+	if (e.external_init.length > 1) return new E("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new E("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new E("Invalid proposals");
 }
 function Ku(e, t) {
-	if (t[X(Y(e.removed))] === void 0) return new D("Tried to remove empty leaf node");
+	if (t[X(Y(e.removed))] === void 0) return new E("Tried to remove empty leaf node");
 }
 async function qu(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
@@ -5993,8 +5998,8 @@ async function qu(e, t, n, r, i, a) {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Nn(r.reference)];
-		if (i === void 0) throw new D("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[Pn(r.reference)];
+		if (i === void 0) throw new E("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -6056,7 +6061,7 @@ async function qu(e, t, n, r, i, a) {
 }
 function Ju(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Nn(n.pskId)];
+		if (n.psktype === "external") return t[Pn(n.pskId)];
 		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
@@ -6078,42 +6083,42 @@ async function Xu(e, t, n, r, i, a, o, s = Du) {
 }
 async function Zu(e, t, n, r, i, a, o, s = Du) {
 	let c = await Xa(t, i.hash), l = await su(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new O("Could not decode group secrets");
+	if (l === void 0) throw new D("Could not decode group secrets");
 	let u = new Uint8Array(i.kdf.size), [d, f] = await vu(l.psks, r, i, u), p = await au(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new O("Could not decode group info");
+	if (p === void 0) throw new D("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new D("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new D("Epoch mismatch");
-		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new D("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new D("Resumption must be started at epoch 1");
+		if (o === void 0) throw new E("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new E("Epoch mismatch");
+		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new E("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new E("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new D("Found reinit psk but no old suspended clientState");
-			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new D("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new D("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new D("Ciphersuite mismatch");
-			if (!Gi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new D("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new E("Found reinit psk but no old suspended clientState");
+			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new E("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new E("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new E("Ciphersuite mismatch");
+			if (!Gi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
 		}
 	}
-	if (!Ki(p.groupContext.extensions, t.leafNode.capabilities)) throw new Hn("client does not support every extension in the GroupContext");
+	if (!Ki(p.groupContext.extensions, t.leafNode.capabilities)) throw new Un("client does not support every extension in the GroupContext");
 	let h = yl(p) ?? a;
-	if (h === void 0) throw new Hn("No RatchetTree passed and no ratchet_tree extension");
+	if (h === void 0) throw new Un("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
-	if (g === void 0) throw new D("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new D("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new D("Could not validate credential");
-	if (!await xl(p, g.leaf.signaturePublicKey, i.signature)) throw new Un("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new D("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	if (g === void 0) throw new E("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new E("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new E("Could not validate credential");
+	if (!await xl(p, g.leaf.signaturePublicKey, i.signature)) throw new Wn("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new E("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
 	zu(await Lu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
 	let ee = Ys(h, t.leafNode);
-	if (ee === void 0) throw new D("Could not find own leaf when processing welcome");
+	if (ee === void 0) throw new E("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
 	}, ne = xc(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : du(await pu(await uu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Tl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Sl(p, l.joinerSecret, d, i)) throw new Un("Could not verify confirmation tag");
+	if (!await Sl(p, l.joinerSecret, d, i)) throw new Wn("Could not verify confirmation tag");
 	let oe = await Il(Z(h.length), ae, i.kdf);
-	return In(ae), In(l.joinerSecret), [{
+	return Ln(ae), Ln(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
 		privatePath: re,
@@ -6145,7 +6150,7 @@ async function Qu(e, t, n, r, i, a = Du) {
 	};
 	zu(await Fu(r, a.authService));
 	let u = i.rng.randomBytes(i.kdf.size), d = await El(u, i.kdf), f = await sl(d.confirmationKey, c, i.hash), p = await Il(1, await q(u, "encryption", i.kdf), i.kdf);
-	return In(u), {
+	return Ln(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6164,7 +6169,7 @@ async function $u(e, t, n) {
 }
 async function ed(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new k("No sender index found for update proposal");
+		if (r === void 0) throw new O("No sender index found for update proposal");
 		return zu(await Ru(a.update.leafNode, r, n, i, o)), zu(await Hu(e, a.update.leafNode, r)), Bs(await t, a.update.leafNode, Y(r));
 	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (zu(Ku(n.remove, e)), Vs(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
 		zu(await Uu(s.add.keyPackage, n, e, r, a, i, o));
@@ -6199,7 +6204,7 @@ function rd(e, t) {
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var id = L([
+var id = I([
 	V,
 	gi,
 	Ec,
@@ -6213,7 +6218,7 @@ var id = L([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), ad = M([
+]), ad = j([
 	H,
 	_i,
 	Dc,
@@ -6227,7 +6232,7 @@ var id = L([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), od = L([
+})), od = I([
 	V,
 	gi,
 	Ec,
@@ -6241,18 +6246,18 @@ var id = L([
 function sd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return ud(L([V, nl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return ud(L([Bo, nl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return ud(L([Cc, nl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return ud(I([V, nl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return ud(I([Bo, nl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return ud(I([Cc, nl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
 function cd(e) {
-	return F(sd(e));
+	return P(sd(e));
 }
 async function ld(e, t, n, r, i) {
 	let a = await Bc(i, e, r), o = await Vc(i, e, r);
-	return await i.hpke.encryptAead(a, o, F(Rc)(n), F(Lc)(t));
+	return await i.hpke.encryptAead(a, o, P(Rc)(n), P(Lc)(t));
 }
 function ud(e, t) {
 	return (n) => {
@@ -6264,13 +6269,13 @@ function ud(e, t) {
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
 async function dd(e, t, n, r, i, a, o, s) {
-	if (r[X(Y(a))] === void 0) throw new k("Bad node index for secret tree");
+	if (r[X(Y(a))] === void 0) throw new O("Bad node index for secret tree");
 	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Vl(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, F(od)(m), cd(o)(i)), g = await ld(e, {
+	}, h = await s.hpke.encryptAead(f, d, P(od)(m), cd(o)(i)), g = await ld(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6298,21 +6303,21 @@ var fd = (e) => {
 		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return fi;
+		case "new_member_commit": return pi;
 	}
 };
 function pd(e) {
 	switch (e) {
-		case "member": return j(H, (t) => ({
+		case "member": return A(H, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return li({ senderType: e });
+		case "new_member_commit": return ui({ senderType: e });
 	}
 }
-var md = L([
+var md = I([
 	Zc,
 	nl,
 	fd
@@ -6320,7 +6325,7 @@ var md = L([
 	e.content,
 	e.auth,
 	e
-]), hd = P(Qc, (e) => M([il(e.contentType), pd(e.sender.senderType)], (t, n) => ({
+]), hd = N(Qc, (e) => j([il(e.contentType), pd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
@@ -6330,16 +6335,16 @@ function gd(e, t, n) {
 		case "member": return Xs(e, Y(n.sender.leafIndex));
 		case "external": {
 			let e = _d(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new D("Received external but no external_sender extension");
+			if (e === void 0) throw new E("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new D("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new D("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new E("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new E("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new D("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new D("Commit contains no update path");
+			if (n.contentType !== "commit") throw new E("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new E("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
@@ -6347,13 +6352,13 @@ function _d(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
 		let e = Ou(n.extensionData, 0);
-		if (e === void 0) throw new O("Could not decode ExternalSender");
+		if (e === void 0) throw new D("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
 async function vd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Hn("Can't make an application message public");
+	if (n.content.contentType === "application") throw new Un("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
 		let i = await fl(e, {
 			contentTbs: Xc(n.content, "mls_public_message", t),
@@ -6373,12 +6378,12 @@ async function vd(e, t, n, r) {
 	};
 }
 async function yd(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Hn("Can't make an application message public");
+	if (r.content.contentType === "application") throw new Un("Can't make an application message public");
 	if (r.senderType === "member" && !await pl(e, {
 		contentTbs: Xc(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Un("Could not verify membership");
-	if (!await al(a === void 0 ? gd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Un("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Wn("Could not verify membership");
+	if (!await al(a === void 0 ? gd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Wn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6390,7 +6395,7 @@ async function bd(e, t) {
 	let { state: n, pskIndex: r = Ju(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
 	ju(n);
 	let u = a ? "mls_public_message" : "mls_private_message", d = xd(n, o), f = await qu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Hn("Cannot create externalCommit as a member");
+	if (f.additionalResult.kind === "externalCommit") throw new Un("Cannot create externalCommit as a member");
 	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await hc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
@@ -6425,7 +6430,7 @@ async function bd(e, t) {
 		groupActiveState: ge,
 		clientConfig: n.clientConfig
 	};
-	return In(oe), In(ue.encryptionSecret), In(ue.joinerSecret), {
+	return Ln(oe), Ln(ue.encryptionSecret), Ln(ue.joinerSecret), {
 		newState: ye,
 		welcome: he,
 		commit: fe,
@@ -6439,7 +6444,7 @@ async function bd(e, t) {
 function xd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Pn(e)
+		reference: Fn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
@@ -6477,7 +6482,7 @@ async function wd(e, t, n, r, i) {
 	}, n.signaturePrivateKey, i.signature);
 }
 async function Td(e, t, n, r, i, a) {
-	let o = F(Ps)(r);
+	let o = P(Ps)(r);
 	return await wd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
@@ -6520,17 +6525,17 @@ async function Dd(e, t, n, r, i, a, o) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await is(i, "UpdatePathNode", F(as)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await is(i, "UpdatePathNode", P(as)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new k("No overlap between provided private keys and update path");
+	throw new O("No overlap between provided private keys and update path");
 }
 function Od(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var kd = L([kc, md], (e) => [e.wireformat, e.publicMessage]), Ad = L([kc, eu], (e) => [e.wireformat, e.welcome]), jd = L([kc, id], (e) => [e.wireformat, e.privateMessage]), Md = L([kc, _l], (e) => [e.wireformat, e.groupInfo]), Nd = L([kc, Ka], (e) => [e.wireformat, e.keyPackage]), Pd = (e) => {
+var kd = I([kc, md], (e) => [e.wireformat, e.publicMessage]), Ad = I([kc, eu], (e) => [e.wireformat, e.welcome]), jd = I([kc, id], (e) => [e.wireformat, e.privateMessage]), Md = I([kc, _l], (e) => [e.wireformat, e.groupInfo]), Nd = I([kc, Ka], (e) => [e.wireformat, e.keyPackage]), Pd = (e) => {
 	switch (e.wireformat) {
 		case "mls_public_message": return kd(e);
 		case "mls_welcome": return Ad(e);
@@ -6538,36 +6543,36 @@ var kd = L([kc, md], (e) => [e.wireformat, e.publicMessage]), Ad = L([kc, eu], (
 		case "mls_group_info": return Md(e);
 		case "mls_key_package": return Nd(e);
 	}
-}, Fd = P(Ac, (e) => {
+}, Fd = N(Ac, (e) => {
 	switch (e) {
-		case "mls_public_message": return j(hd, (t) => ({
+		case "mls_public_message": return A(hd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return j(tu, (t) => ({
+		case "mls_welcome": return A(tu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return j(ad, (t) => ({
+		case "mls_private_message": return A(ad, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return j(vl, (t) => ({
+		case "mls_group_info": return A(vl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return j(qa, (t) => ({
+		case "mls_key_package": return A(qa, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Id = F(L([Qi, Pd], (e) => [e.version, e])), Ld = M([$i, Fd], (e, t) => ({
+}), Id = P(I([Qi, Pd], (e) => [e.version, e])), Ld = j([$i, Fd], (e, t) => ({
 	...t,
 	version: e
 })), Rd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
 async function zd(e, t, n, r, i = Rd) {
-	if (t.content.epoch < e.groupContext.epoch) throw new D("Cannot process message, epoch too old");
+	if (t.content.epoch < e.groupContext.epoch) throw new E("Cannot process message, epoch too old");
 	let a = await yd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
@@ -6590,7 +6595,7 @@ async function zd(e, t, n, r, i = Rd) {
 	return Bd(e, a, "mls_public_message", n, i, r);
 }
 async function Bd(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new D("Could not validate epoch");
+	if (t.content.epoch !== e.groupContext.epoch) throw new E("Could not validate epoch");
 	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await qu(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
@@ -6603,10 +6608,10 @@ async function Bd(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new D("Cannot verify commit leaf node because no commiter leaf index found");
+		if (n === void 0) throw new E("Cannot verify commit leaf node because no commiter leaf index found");
 		zu(await Ru(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), zu(await Hu(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new D("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new E("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -6621,14 +6626,14 @@ async function Bd(e, t, n, r, i, a) {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
 	} : e.groupContext, [u, d, f] = await Vd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Is(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await tc(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new D("Received content as commit, but not auth");
+	if (t.auth.contentType !== "commit") throw new E("Received content as commit, but not auth");
 	let m = await Yu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Dl(h, d, m, s.pskSecret, a.kdf);
-	if (!await cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Un("Could not verify confirmation tag");
+	if (!await cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Wn("Could not verify confirmation tag");
 	let ee = await Il(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
 	}, [re, ie] = nd(e);
-	In(d), In(g.joinerSecret), In(g.encryptionSecret);
+	Ln(d), Ln(g.joinerSecret), Ln(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
 		newState: {
@@ -6680,7 +6685,7 @@ async function Vd(e, t, n, r, i, a, o, s) {
 }
 async function Hd(e, t, n, r, i, a, o) {
 	let s = await Dd(e, t.privatePath, n, r, i, a, o), c = await uu(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = du(t.privatePath, await pu(c, t.privatePath.leafIndex, o)), u = c[bs(Z(e.length))];
-	if (u === void 0) throw new k("Could not find secret for root");
+	if (u === void 0) throw new O("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
@@ -6714,7 +6719,7 @@ var Kd = class e {
 			index: t / 2,
 			...Gd(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [Re((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ze((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
@@ -6772,7 +6777,7 @@ async function Jd(e, t, n) {
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [qn],
+		ciphersuites: [Jn],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
@@ -6789,7 +6794,7 @@ async function Jd(e, t, n) {
 	};
 }
 async function Yd() {
-	let e = await Qn();
+	let e = await $n();
 	return {
 		newApplicant: async (t) => Jd(e, await e.signature.keygen(), t),
 		inspect: async (t) => qd(Wd(t, "mls_key_package").keyPackage, e)
@@ -6804,35 +6809,44 @@ async function Qd() {
 	let [e, t] = await Promise.all([(async () => {
 		let e = await Yd();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), ii()]);
+	})(), ai()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: ri
+		createFrames: ii
 	};
 }
 // src/signaling.ts
 var $d = /* @__PURE__ */ new Map([
-	[Pr.takenOver, "replaced"],
-	[Pr.violation, "refused"],
-	[Pr.removed, "removed"],
-	[Pr.expired, "expired"],
-	[Pr.goingAway, "expired"]
-]), ef = 6e3, tf = 3e3, nf = 64, rf = [
+	[Fr.takenOver, "replaced"],
+	[Fr.violation, "refused"],
+	[Fr.removed, "removed"],
+	[Fr.expired, "expired"],
+	[Fr.goingAway, "expired"]
+]), ef = 6e3, tf = [1500, 3500], nf = 3e3, rf = 2e3, af = 2e3, of = 1e3, sf = [0, 100], cf = 64, lf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], af = /* @__PURE__ */ new Set([
+], uf = /* @__PURE__ */ new Set([
+	"network",
 	"internal",
 	"rate_limited",
-	"too_many"
-]);
-function of(e, t) {
-	let n = rf[Math.min(e, rf.length - 1)] ?? 0;
+	"too_many",
+	"unavailable"
+]), df = 1012;
+function ff(e, t) {
+	let n = lf[Math.min(e, lf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-var sf = class {
+function pf(e, t) {
+	let n = sf[e];
+	return n === void 0 ? ff(e - sf.length, t) : Math.round(n * (.5 + t()));
+}
+function mf(e) {
+	return e.retryAfterMs > 0 || uf.has(e.code);
+}
+var hf = class {
 	url;
 	handler;
 	random;
@@ -6843,7 +6857,13 @@ var sf = class {
 	nextId = 1;
 	pending = /* @__PURE__ */ new Map();
 	droppedAt = 0;
+	resumedAt = -Infinity;
 	attempt = 0;
+	timeouts = 0;
+	received = 0;
+	probeDeadline = 0;
+	failedProbes = 0;
+	overdueTimer;
 	retryTimer;
 	attemptTimer;
 	heartbeatTimer;
@@ -6875,7 +6895,7 @@ var sf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: () => r(new i("network"))
+				failed: (e) => r(new i("network", "", e === df ? 100 : 0))
 			});
 		});
 	}
@@ -6885,7 +6905,7 @@ var sf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= nf) {
+			if (this.pending.size >= cf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6897,11 +6917,17 @@ var sf = class {
 				resolve: n,
 				reject: r
 			}, o = this.nextId++;
-			this.pending.set(o, a), this.state === "open" && this.send(o, a);
+			this.pending.set(o, a), this.state === "open" && this.send(o, a), this.watchRequests();
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.state === "open" && this.ping(tf);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(nf);
+	}
+	probe(e) {
+		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
+	}
+	get heartbeatMs() {
+		return this.seat?.heartbeatMs || 1e4;
 	}
 	drop() {
 		this.state === "open" && this.dropped(0);
@@ -6913,7 +6939,7 @@ var sf = class {
 		})), this.close();
 	}
 	close() {
-		this.state = "closed", this.detach(1e3), clearTimeout(this.retryTimer);
+		this.state = "closed", this.detach(1e3), clearTimeout(this.retryTimer), clearTimeout(this.overdueTimer);
 		let e = new i("session_gone"), t = [...this.pending.values()];
 		this.pending.clear();
 		for (let n of t) n.reject(e);
@@ -6922,7 +6948,7 @@ var sf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Mr);
+			t = new WebSocket(this.url, Nr);
 		} catch {
 			e.failed(0);
 			return;
@@ -6930,8 +6956,15 @@ var sf = class {
 		this.socket = t;
 		let n = (t, n) => {
 			_("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+		}, r = (e) => {
+			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
+				this.timeouts++, n("timeout", 0);
+			}, e);
 		};
-		this.attemptTimer = setTimeout(() => n("timeout", 0), ef), t.onopen = () => e.opened(t), t.onmessage = (e) => {
+		r(this.state === "resuming" && tf[this.timeouts] || ef), t.onopen = () => {
+			r(ef), e.opened(t);
+		}, t.onmessage = (e) => {
+			this.received++;
 			let t = this.receive(String(e.data));
 			t !== "" && n(t, 0);
 		}, t.onclose = (e) => n("closed", e.code);
@@ -6945,20 +6978,20 @@ var sf = class {
 		}
 	}
 	enter() {
-		clearTimeout(this.attemptTimer), this.state = "open", this.attempt = 0, this.beat();
+		clearTimeout(this.attemptTimer), this.state = "open", this.beat();
 	}
 	dropped(e) {
 		this.detach(1e3);
 		let t = $d.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.attempt = 0, this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > of && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, of(this.attempt++, this.random));
+		let n = Math.max(e, pf(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
-		clearTimeout(this.retryTimer), this.retryTimer = setTimeout(() => this.resume(), n);
+		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
 	resume() {
 		let e = this.seat;
@@ -6968,12 +7001,12 @@ var sf = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), af.has(e.code) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), mf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7018,26 +7051,40 @@ var sf = class {
 		}));
 	}
 	beat() {
-		clearTimeout(this.heartbeatTimer);
-		let e = this.seat?.heartbeatMs || 1e4;
-		this.heartbeatTimer = setTimeout(() => this.ping(e), e);
+		clearTimeout(this.heartbeatTimer), this.probeDeadline = 0, this.heartbeatTimer = setTimeout(() => this.ping(this.heartbeatMs), this.heartbeatMs);
+	}
+	watchRequests() {
+		if (this.overdueTimer !== void 0) return;
+		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
+		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(af), this.watchRequests();
+		}, rf));
 	}
 	ping(e) {
-		if (clearTimeout(this.heartbeatTimer), this.state !== "open" || !this.socket) return;
-		let t = this.nextId++, n = this.socket;
-		this.pending.set(t, {
+		let t = this.socket;
+		if (this.state !== "open" || !t || this.probeDeadline !== 0 && this.probeDeadline <= Date.now() + e) return;
+		let n = this.nextId++, r = () => {
+			this.failedProbes = 0, this.beat();
+		};
+		this.pending.set(n, {
 			body: null,
-			resolve: () => this.beat(),
-			reject: () => this.beat()
-		}), n.send(JSON.stringify({
-			id: t,
+			resolve: r,
+			reject: r
+		}), t.send(JSON.stringify({
+			id: n,
 			type: "ping",
 			lastSeq: this.lastSeq
-		})), this.heartbeatTimer = setTimeout(() => {
-			this.pending.delete(t), this.socket === n && this.dropped(0);
-		}, e);
+		}));
+		let i = () => {
+			let t = this.received;
+			clearTimeout(this.heartbeatTimer), this.probeDeadline = Date.now() + e, this.heartbeatTimer = setTimeout(() => {
+				if (this.received !== t) return i();
+				this.failedProbes++, this.dropped(0);
+			}, e);
+		};
+		i();
 	}
-}, cf = 1e4, lf = 100, uf = class {
+}, gf = 1e4, _f = 4e3, vf = 100, yf = class {
 	url;
 	name;
 	hooks;
@@ -7048,6 +7095,7 @@ var sf = class {
 	};
 	socket = null;
 	timer;
+	openTimer;
 	ended = !1;
 	tries = 0;
 	heard = !0;
@@ -7073,14 +7121,16 @@ var sf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Mr);
-		this.socket = t, t.onopen = () => t.send(JSON.stringify({
-			id: 1,
-			type: "knock",
-			version: 1,
-			token: e,
-			name: this.name
-		})), t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.heard = !0, this.beat(t, 2);
+		let t = new WebSocket(this.url, Nr);
+		this.socket = t, t.onopen = () => {
+			clearTimeout(this.openTimer), t.send(JSON.stringify({
+				id: 1,
+				type: "knock",
+				version: 1,
+				token: e,
+				name: this.name
+			}));
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), _f), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7089,7 +7139,7 @@ var sf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, cf);
+		}, gf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -7098,33 +7148,33 @@ var sf = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (e.code !== "network" && e.retryAfterMs === 0 || this.tries >= lf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, of(this.tries++, Math.random)));
+			if (!mf(e) || this.tries >= vf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, pf(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
 		this.ended || (this.ended = !0, this.drop(), e instanceof i ? this.settle.reject(e) : this.settle.resolve(e));
 	}
 	drop() {
-		clearTimeout(this.timer);
+		clearTimeout(this.openTimer), clearTimeout(this.timer);
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, df = {
+}, bf = {
 	width: 1280,
 	height: 720
-}, ff = [
+}, xf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function pf(e) {
+function Sf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function mf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : df, o = Math.min(t, ff.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Cf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : bf, o = Math.min(t, xf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = pf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Sf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7133,13 +7183,51 @@ function mf(e, t, n, r = t) {
 		};
 	});
 }
-// src/peer.ts
-var hf = class {
+// src/serveraddress.ts
+var wf = 1e3, Tf = class {
+	pc;
+	moved;
+	stopped = new AbortController();
+	started = !1;
+	current = "";
+	constructor(e, t) {
+		this.pc = e, this.moved = t;
+	}
+	start() {
+		let e = this.pc.getReceivers()[0]?.transport;
+		if (this.started || !e) return;
+		this.started = !0;
+		let t = e.iceTransport;
+		if (!t || typeof t.getSelectedCandidatePair != "function" || t.onselectedcandidatepairchange === void 0) {
+			this.poll();
+			return;
+		}
+		let n = () => this.update(t.getSelectedCandidatePair()?.remote);
+		t.addEventListener("selectedcandidatepairchange", n, { signal: this.stopped.signal }), n();
+	}
+	stop() {
+		this.stopped.abort();
+	}
+	async poll() {
+		for (; !this.stopped.signal.aborted;) {
+			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
+			e?.forEach((e, n) => t.set(n, e));
+			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, wf));
+		}
+	}
+	update(e) {
+		if (!e || this.stopped.signal.aborted) return;
+		let t = this.current;
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
+	}
+}, Ef = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
 	sections = /* @__PURE__ */ new Map();
 	wanted = /* @__PURE__ */ new Map();
+	serverAddress;
 	chain = Promise.resolve();
 	end = () => {};
 	ended = new Promise((e) => {
@@ -7150,10 +7238,12 @@ var hf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && ni
-		}), this.pc.oniceconnectionstatechange = () => {
-			_("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
-		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => _("connection", this.pc.connectionState);
+			...t.frames && ri
+		}), this.serverAddress = new Tf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
+			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+		};
 	}
 	async answer(e) {
 		let t = "";
@@ -7196,7 +7286,7 @@ var hf = class {
 		return t?.currentDirection === "recvonly" || t?.currentDirection === "sendrecv" ? t.receiver.track : null;
 	}
 	close() {
-		this.pc.oniceconnectionstatechange = null, this.pc.onconnectionstatechange = null, this.pc.close(), this.end();
+		this.pc.oniceconnectionstatechange = null, this.pc.onconnectionstatechange = null, this.serverAddress.stop(), this.pc.close(), this.end();
 	}
 	transceiver(e) {
 		return this.pc.getTransceivers().find((t) => t.mid === e);
@@ -7210,7 +7300,7 @@ var hf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = mf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Cf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7227,7 +7317,7 @@ var hf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, gf = 12e3, _f = 5e3, vf = 6, yf = class {
+}, Df = 12e3, Of = 5e3, kf = 6, Af = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7241,7 +7331,7 @@ var hf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(gf);
+				this.wasConnected || this.later(Df);
 				break;
 			case "connected":
 			case "completed":
@@ -7265,25 +7355,25 @@ var hf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(_f);
+			this.asking = !1, this.connected || this.later(Of);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > vf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > kf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, bf = {
+}, jf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, xf = 200, Sf = 1e3, Cf = 16;
-function wf(e, t) {
+}, Mf = 200, Nf = 1e3, Pf = 16;
+function Ff(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? bf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? jf);
 	return n;
 }
-var Tf = class {
+var If = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7299,7 +7389,7 @@ var Tf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + xf - performance.now() : xf);
+		this.schedule(n ? this.sentAt + Mf - performance.now() : Mf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7307,7 +7397,7 @@ var Tf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Ef(t, n), i = this.told.get(t);
+			let r = Lf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7319,8 +7409,8 @@ var Tf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Nr.tracksPerRequest) {
-			let n = e.slice(t, t + Nr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Pr.tracksPerRequest) {
+			let n = e.slice(t, t + Pr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -7328,12 +7418,12 @@ var Tf = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Sf);
+			this.schedule(t.retryAfterMs || Nf);
 		}
 	}
 };
-function Ef(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Cf) * Cf, Nr.viewPixels), a = {
+function Lf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Pf) * Pf, Pr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7341,7 +7431,7 @@ function Ef(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Df = {
+var Rf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7351,7 +7441,7 @@ var Df = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Of = 1, kf = 4e3, Af = 3e5, jf = 3, Mf = /* @__PURE__ */ new Set([
+}, zf = 1, Bf = 4e3, Vf = 3e5, Hf = 3, Uf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7364,7 +7454,11 @@ var Df = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Nf = class {
+]), Wf = 6, Gf = 1500, Kf = 500, qf = (e) => new Promise((t) => setTimeout(t, e)), Jf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Yf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+	"unavailable",
+	"too_many",
+	"network"
+].includes(e), Xf = class {
 	store;
 	publishing;
 	sinks;
@@ -7379,6 +7473,12 @@ var Df = {
 	sizes = /* @__PURE__ */ new Map();
 	subscribed = /* @__PURE__ */ new Set();
 	inVain = 0;
+	counts = {
+		offers: 0,
+		resumes: 0,
+		rejoins: 0
+	};
+	resumeGrace;
 	stay = 0;
 	constructor(e, t, n, r, i) {
 		this.store = e, this.publishing = t, this.sinks = n, this.entry = r, this.hooks = i;
@@ -7386,20 +7486,38 @@ var Df = {
 	get peer() {
 		return this.peerNow;
 	}
-	async enter() {
-		let e = this.stay, { room: t } = this.store.get();
-		for (let n = this.entry.pass(t);;) {
+	get stats() {
+		return { ...this.counts };
+	}
+	async enter(e = !1) {
+		let t = this.stay, { room: n } = this.store.get();
+		for (let r = this.entry.pass(n), o = 0;;) {
 			try {
-				return await this.sit(n);
-			} catch (t) {
-				if (e !== this.stay) throw new i("interrupted");
-				if (a(t).code !== "lobby") throw t;
+				return await this.sit(r);
+			} catch (n) {
+				if (t !== this.stay) throw new i("interrupted");
+				let s = a(n);
+				if (s.code === "lobby") r = await this.knock();
+				else if (Jf(s) && o++ < Wf) await qf(Math.max(s.retryAfterMs, pf(o, Math.random)));
+				else if (e && Yf(s)) await this.countDown(s.retryAfterMs);
+				else throw n;
 			}
-			if (n = await this.knock(), e !== this.stay) throw new i("interrupted");
+			if (t !== this.stay) throw new i("interrupted");
 		}
 	}
+	async countDown(e) {
+		let t = this.stay, n = Date.now() + e * (1 + .2 * Math.random());
+		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
+			type: "retryIn",
+			seconds: Math.ceil(e / 1e3)
+		}), await qf(e % 1e3 || 1e3);
+		t === this.stay && this.store.dispatch({
+			type: "retryIn",
+			seconds: 0
+		});
+	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new uf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new yf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7420,7 +7538,7 @@ var Df = {
 		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Zd()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new sf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new hf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7432,7 +7550,7 @@ var Df = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Of }
+			...c && { e2ee: zf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7452,10 +7570,10 @@ var Df = {
 		let n = 0;
 		do
 			await this.need().request("admit", {
-				knocks: e.slice(n, n + Nr.tracksPerRequest),
+				knocks: e.slice(n, n + Pr.tracksPerRequest),
 				refuse: t
 			});
-		while ((n += Nr.tracksPerRequest) < e.length);
+		while ((n += Pr.tracksPerRequest) < e.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7535,11 +7653,11 @@ var Df = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Tf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new yf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new If((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Af({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < jf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Hf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7549,12 +7667,14 @@ var Df = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new hf(t.iceServers, {
+		let c = new Ef(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
-			iceState: (e) => this.peerNow === c && o.ice(e)
+			iceState: (e) => this.peerNow === c && o.ice(e),
+			serverMoved: () => e.probe(Kf),
+			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
 		for (let e of [this.store.get().room, t.room]) this.entry.keep(e, t.pass);
@@ -7577,7 +7697,7 @@ var Df = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Xr(t, this.store, n, {
+		return new Zr(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7593,7 +7713,7 @@ var Df = {
 			event: e
 		}), this.encryption?.handle(e), e.type) {
 			case "offer":
-				this.answer(e);
+				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
 				_("media", e.state), this.recovery?.server(e.state);
@@ -7626,7 +7746,7 @@ var Df = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), kf);
+				}), Bf);
 				return;
 			}
 			case "moved":
@@ -7682,7 +7802,7 @@ var Df = {
 		}
 	}
 	show() {
-		this.views?.show(wf(this.store.get(), this.sizes));
+		this.views?.show(Ff(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7691,8 +7811,8 @@ var Df = {
 			let t = new Set(me(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Nr.tracksPerRequest) {
-				let r = n.slice(t, t + Nr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Pr.tracksPerRequest) {
+				let r = n.slice(t, t + Pr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -7715,10 +7835,13 @@ var Df = {
 		this.sinks.sync(r);
 	}
 	status(e) {
-		this.store.dispatch({
+		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
-			link: e
-		}), e === "open" && this.hooks.back();
+			link: "resuming"
+		}), Gf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+			type: "link",
+			link: "open"
+		}), this.hooks.back()));
 	}
 	lost(e) {
 		switch (_("session lost", e), e) {
@@ -7743,18 +7866,19 @@ var Df = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Af, o = e;
+		let i = Date.now() + Vf;
+		await qf(e);
 		for (let e = 0;; e++) {
-			if (await new Promise((e) => setTimeout(e, o)), t !== this.stay) return;
+			if (t !== this.stay) return;
 			try {
-				await this.enter(), r !== "blocked" && this.hooks.back();
+				await this.enter(), this.counts.rejoins++, r !== "blocked" && this.hooks.back();
 				return;
-			} catch (n) {
+			} catch (r) {
 				if (t !== this.stay) return;
-				let r = a(n);
-				if (_("rejoin failed", r.code), r.code === "room_closed") return this.over("ended");
-				if (Mf.has(r.code) || Date.now() > i) return this.over("failed", r.problem);
-				o = Math.max(r.retryAfterMs, of(e, Math.random));
+				let o = a(r);
+				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
+				if (Uf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				Yf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await qf(Math.max(o.retryAfterMs, ff(e, Math.random)));
 			}
 		}
 	}
@@ -7769,14 +7893,17 @@ var Df = {
 		});
 	}
 	tearDown() {
-		this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
+		clearTimeout(this.resumeGrace), this.store.dispatch({
+			type: "retryIn",
+			seconds: 0
+		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Pf = {
+}, Zf = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Ff(e, t) {
-	for (let n of (t && Pf[e]) ?? []) {
+async function Qf(e, t) {
+	for (let n of (t && Zf[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7797,7 +7924,7 @@ async function Ff(e, t) {
 	return "";
 }
 // src/store.ts
-function If(e, t) {
+function $f(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7819,7 +7946,7 @@ function If(e, t) {
 	};
 }
 // src/ui/picture.ts
-var Lf = class {
+var ep = class {
 	video;
 	live;
 	shown = "";
@@ -7828,17 +7955,17 @@ var Lf = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), Rf(this.video, null), !n)) return;
-		Rf(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), tp(this.video, null), !n)) return;
+		tp(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function Rf(e, t) {
+function tp(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var zf = class {
+var np = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -7916,7 +8043,7 @@ var zf = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = Bf(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = rp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -7929,7 +8056,7 @@ var zf = class {
 		this.changed(e);
 	}
 };
-function Bf({ video: e, width: t, height: n }) {
+function rp({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -7940,73 +8067,73 @@ function Bf({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var Vf = !1, Hf = null, Uf = !1;
-function Wf(e) {
-	Vf !== e && (Vf = e, Gf());
+var ip = !1, ap = null, op = !1;
+function sp(e) {
+	ip !== e && (ip = e, cp());
 }
-async function Gf() {
-	Uf || (Vf ? Hf || document.hidden || !("wakeLock" in navigator) || (Uf = !0, Hf = await navigator.wakeLock.request("screen").catch(() => null), Uf = !1, Hf?.addEventListener("release", () => {
-		Hf = null;
-	}), Vf || await Gf()) : (await Hf?.release().catch(() => void 0), Hf = null));
+async function cp() {
+	op || (ip ? ap || document.hidden || !("wakeLock" in navigator) || (op = !0, ap = await navigator.wakeLock.request("screen").catch(() => null), op = !1, ap?.addEventListener("release", () => {
+		ap = null;
+	}), ip || await cp()) : (await ap?.release().catch(() => void 0), ap = null));
 }
-document.addEventListener("visibilitychange", () => void Gf());
+document.addEventListener("visibilitychange", () => void cp());
 // node_modules/@noble/hashes/utils.js
-function Kf(e) {
+function lp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function qf(e, t = "") {
+function up(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Jf(e, t, n = "") {
-	let r = Kf(e), i = e?.length, a = t !== void 0;
+function dp(e, t, n = "") {
+	let r = lp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Yf(e) {
+function fp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	qf(e.outputLen), qf(e.blockLen);
+	up(e.outputLen), up(e.blockLen);
 }
-function Xf(e, t = !0) {
+function pp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Zf(e, t) {
-	Jf(e, void 0, "digestInto() output");
+function mp(e, t) {
+	dp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Qf(e) {
+function hp(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function $f(...e) {
+function gp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function ep(e) {
+function _p(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function tp(e, t) {
+function vp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var np = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function rp(e) {
+var yp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function bp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function ip(e) {
-	for (let t = 0; t < e.length; t++) e[t] = rp(e[t]);
+function xp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = bp(e[t]);
 	return e;
 }
-var ap = np ? (e) => e : ip;
-function op(e, t = {}) {
+var Sp = yp ? (e) => e : xp;
+function Cp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var sp = (e) => ({ oid: Uint8Array.from([
+var wp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8018,7 +8145,7 @@ var sp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), cp = class {
+]) }), Tp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8026,20 +8153,20 @@ var sp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Yf(e), Jf(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (fp(e), dp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), $f(r);
+		this.oHash.update(r), gp(r);
 	}
 	update(e) {
-		return Xf(this), this.iHash.update(e), this;
+		return pp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Xf(this), Jf(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		pp(this), dp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8056,31 +8183,31 @@ var sp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, lp = (e, t, n) => new cp(e, t).update(n).digest();
-lp.create = (e, t) => new cp(e, t);
+}, Ep = (e, t, n) => new Tp(e, t).update(n).digest();
+Ep.create = (e, t) => new Tp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function up(e, t, n) {
-	return Yf(e), n === void 0 && (n = new Uint8Array(e.outputLen)), lp(e, n, t);
+function Dp(e, t, n) {
+	return fp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ep(e, n, t);
 }
-var dp = /* @__PURE__ */ Uint8Array.of(0), fp = /* @__PURE__ */ Uint8Array.of();
-function pp(e, t, n, r = 32) {
-	Yf(e), qf(r, "length");
+var Op = /* @__PURE__ */ Uint8Array.of(0), kp = /* @__PURE__ */ Uint8Array.of();
+function Ap(e, t, n, r = 32) {
+	fp(e), up(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = fp : Jf(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = lp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) dp[0] = e + 1, c.update(e === 0 ? fp : l).update(n).update(dp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), $f(l, dp), o.slice(0, r);
+	n === void 0 ? n = kp : dp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Ep.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Op[0] = e + 1, c.update(e === 0 ? kp : l).update(n).update(Op).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), gp(l, Op), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function mp(e, t, n) {
+function jp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function hp(e, t, n) {
+function Mp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var gp = class {
+var Np = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8092,27 +8219,27 @@ var gp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = ep(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = _p(this.buffer);
 	}
 	update(e) {
-		Xf(this), Jf(e);
+		pp(this), dp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = ep(e);
+				let t = _p(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Xf(this), Zf(e, this), this.finished = !0;
+		pp(this), mp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, $f(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, gp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = ep(e), s = this.outputLen;
+		let o = _p(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8132,7 +8259,7 @@ var gp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, _p = /* @__PURE__ */ Uint32Array.from([
+}, Pp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8141,25 +8268,25 @@ var gp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), vp = /* @__PURE__ */ BigInt(2 ** 32 - 1), yp = /* @__PURE__ */ BigInt(32);
-function bp(e, t = !1) {
+]), Fp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ip = /* @__PURE__ */ BigInt(32);
+function Lp(e, t = !1) {
 	return t ? {
-		h: Number(e & vp),
-		l: Number(e >> yp & vp)
+		h: Number(e & Fp),
+		l: Number(e >> Ip & Fp)
 	} : {
-		h: Number(e >> yp & vp) | 0,
-		l: Number(e & vp) | 0
+		h: Number(e >> Ip & Fp) | 0,
+		l: Number(e & Fp) | 0
 	};
 }
-function xp(e, t = !1) {
+function Rp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = bp(e[a], t);
+		let { h: n, l: o } = Lp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Sp = (e, t, n) => e << n | t >>> 32 - n, Cp = (e, t, n) => t << n | e >>> 32 - n, wp = (e, t, n) => t << n - 32 | e >>> 64 - n, Tp = (e, t, n) => e << n - 32 | t >>> 64 - n, Ep = /* @__PURE__ */ Uint32Array.from([
+var zp = (e, t, n) => e << n | t >>> 32 - n, Bp = (e, t, n) => t << n | e >>> 32 - n, Vp = (e, t, n) => t << n - 32 | e >>> 64 - n, Hp = (e, t, n) => e << n - 32 | t >>> 64 - n, Up = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8224,7 +8351,7 @@ var Sp = (e, t, n) => e << n | t >>> 32 - n, Cp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), Dp = /* @__PURE__ */ new Uint32Array(64), Op = class extends gp {
+]), Wp = /* @__PURE__ */ new Uint32Array(64), Gp = class extends Np {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8245,37 +8372,37 @@ var Sp = (e, t, n) => e << n | t >>> 32 - n, Cp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Dp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Wp[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Dp[e - 15], n = Dp[e - 2], r = tp(t, 7) ^ tp(t, 18) ^ t >>> 3, i = tp(n, 17) ^ tp(n, 19) ^ n >>> 10;
-			Dp[e] = i + Dp[e - 7] + r + Dp[e - 16] | 0;
+			let t = Wp[e - 15], n = Wp[e - 2], r = vp(t, 7) ^ vp(t, 18) ^ t >>> 3, i = vp(n, 17) ^ vp(n, 19) ^ n >>> 10;
+			Wp[e] = i + Wp[e - 7] + r + Wp[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = tp(o, 6) ^ tp(o, 11) ^ tp(o, 25), u = l + t + mp(o, s, c) + Ep[e] + Dp[e] | 0, d = (tp(n, 2) ^ tp(n, 13) ^ tp(n, 22)) + hp(n, r, i) | 0;
+			let t = vp(o, 6) ^ vp(o, 11) ^ vp(o, 25), u = l + t + jp(o, s, c) + Up[e] + Wp[e] | 0, d = (vp(n, 2) ^ vp(n, 13) ^ vp(n, 22)) + Mp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		$f(Dp);
+		gp(Wp);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), $f(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), gp(this.buffer);
 	}
-}, kp = class extends Op {
-	A = _p[0] | 0;
-	B = _p[1] | 0;
-	C = _p[2] | 0;
-	D = _p[3] | 0;
-	E = _p[4] | 0;
-	F = _p[5] | 0;
-	G = _p[6] | 0;
-	H = _p[7] | 0;
+}, Kp = class extends Gp {
+	A = Pp[0] | 0;
+	B = Pp[1] | 0;
+	C = Pp[2] | 0;
+	D = Pp[3] | 0;
+	E = Pp[4] | 0;
+	F = Pp[5] | 0;
+	G = Pp[6] | 0;
+	H = Pp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Ap = /* @__PURE__ */ op(() => new kp(), /* @__PURE__ */ sp(1)), { subtle: jp } = crypto, Q = {
+}, qp = /* @__PURE__ */ Cp(() => new Kp(), /* @__PURE__ */ wp(1)), { subtle: Jp } = crypto, Q = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8293,16 +8420,16 @@ var Sp = (e, t, n) => e << n | t >>> 32 - n, Cp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function Mp(e) {
+function Yp(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw C();
+			if (t < 1 || t > 3) throw S();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw C();
+		if (n + a > e.length) throw S();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -8312,64 +8439,64 @@ function Mp(e) {
 	return t;
 }
 function $(e, t) {
-	return Mp(Np(e, t));
+	return Yp(Xp(e, t));
 }
-function Np(e, t) {
-	if (e?.tag !== t) throw C();
+function Xp(e, t) {
+	if (e?.tag !== t) throw S();
 	return e.content;
 }
-function Pp(e) {
+function Zp(e) {
 	let t = [], n = 0;
-	for (let r of Np(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Xp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Fp = (e) => String.fromCharCode(...e);
-function Ip(e) {
-	let t = Fp(Np(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw C();
+var Qp = (e) => String.fromCharCode(...e);
+function $p(e) {
+	let t = Qp(Xp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw S();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-var Lp = {
+var em = {
 	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
 	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
 	"1.3.101.112": "Ed25519",
 	"1.2.840.113549.1.1.11": "RSA SHA-256"
-}, Rp = {
+}, tm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384"
 };
-function zp(e) {
-	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Pp(t), i = r === "1.2.840.10045.2.1" ? Rp[Pp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
-	if (!e || !i) throw C();
+function nm(e) {
+	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Zp(t), i = r === "1.2.840.10045.2.1" ? tm[Zp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
+	if (!e || !i) throw S();
 	return {
 		spki: e.whole,
 		kind: i
 	};
 }
-function Bp(e, t) {
-	return $(e, Q.sequence).flatMap((e) => Mp(e.content).flatMap((n) => {
+function rm(e, t) {
+	return $(e, Q.sequence).flatMap((e) => Yp(e.content).flatMap((n) => {
 		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
 			Q.email,
 			Q.dns,
 			Q.uri,
 			Q.address
 		].includes(r.tag);
-		if (!a && t) throw C();
+		if (!a && t) throw S();
 		return a ? [{
 			permitted: e.tag === Q.permitted,
 			kind: r.tag,
-			base: Fp(r.content).toLowerCase()
+			base: Qp(r.content).toLowerCase()
 		}] : [];
 	}));
 }
-function Vp(e, { names: t, others: n }) {
+function im(e, { names: t, others: n }) {
 	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
 	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
 }
-function Hp(e) {
-	let t = Mp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
-	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw C();
+function am(e) {
+	let t = Yp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
+	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw S();
 	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
 		names: [],
 		others: [],
@@ -8379,123 +8506,123 @@ function Hp(e) {
 		server: !0
 	}, h = u.find((e) => e.tag === Q.extensions);
 	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
-		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Mp(Np(t[n ? 2 : 1], Q.octets));
-		switch (Pp(t[0])) {
+		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Yp(Xp(t[n ? 2 : 1], Q.octets));
+		switch (Zp(t[0])) {
 			case "2.5.29.17": {
 				let e = $(r, Q.sequence);
-				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Fp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
+				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Qp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
 				break;
 			}
 			case "2.5.29.19": {
 				let [e, t] = $(r, Q.sequence);
-				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Np(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
+				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Xp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
 				break;
 			}
 			case "2.5.29.37":
-				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Pp(e)));
+				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Zp(e)));
 				break;
 			case "2.5.29.15":
-				p = !!((Np(r, Q.bits)[1] ?? 0) & 4);
+				p = !!((Xp(r, Q.bits)[1] ?? 0) & 4);
 				break;
 			case "2.5.29.30":
-				m.limits = Bp(r, n);
+				m.limits = rm(r, n);
 				break;
-			default: if (n) throw C();
+			default: if (n) throw S();
 		}
 	}
-	if (!o || !c) throw C();
+	if (!o || !c) throw S();
 	return {
 		der: e,
 		...m,
 		authority: m.authority && p,
-		from: Ip(d),
-		until: Ip(f),
-		publicKey: zp(l),
+		from: $p(d),
+		until: $p(f),
+		publicKey: nm(l),
 		issuer: o.whole,
 		subject: c.whole,
 		signed: n.whole,
-		scheme: Lp[Pp($(r, Q.sequence)[0])] ?? null,
-		signature: Np(i, Q.bits).slice(1)
+		scheme: em[Zp($(r, Q.sequence)[0])] ?? null,
+		signature: Xp(i, Q.bits).slice(1)
 	};
 }
-function Up(e, t) {
+function om(e, t) {
 	let n = new Uint8Array(2 * t);
-	return $(Mp(e)[0], Q.sequence).forEach((e, r) => {
-		let i = Np(e, Q.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw C();
+	return $(Yp(e)[0], Q.sequence).forEach((e, r) => {
+		let i = Xp(e, Q.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw S();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Wp(e, t, n, r) {
+async function sm(e, t, n, r) {
 	let [i = "", a = ""] = t.split(" ");
 	if (i === "ECDSA") {
 		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
-		let t = await jp.importKey("spki", e.spki, {
+		let t = await Jp.importKey("spki", e.spki, {
 			name: i,
 			namedCurve: e.kind
 		}, !1, ["verify"]);
-		return jp.verify({
+		return Jp.verify({
 			name: i,
 			hash: a
-		}, t, Up(r, e.kind === "P-256" ? 32 : 48), n);
+		}, t, om(r, e.kind === "P-256" ? 32 : 48), n);
 	}
-	if (i === "Ed25519") return e.kind === i && jp.verify(i, await jp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
+	if (i === "Ed25519") return e.kind === i && Jp.verify(i, await Jp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
 	if (e.kind !== "RSA") return !1;
-	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await jp.importKey("spki", e.spki, {
+	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Jp.importKey("spki", e.spki, {
 		name: o,
 		hash: a
 	}, !1, ["verify"]);
-	return jp.verify({
+	return Jp.verify({
 		name: o,
 		saltLength: 32
 	}, s, r, n);
 }
-var Gp = {
+var cm = {
 	"P-256": "ECDSA SHA-256",
 	"P-384": "ECDSA SHA-384",
 	Ed25519: "Ed25519",
 	RSA: "RSA-PSS SHA-256"
 };
-function Kp(e, t, n) {
-	return Wp(e.publicKey, Gp[e.publicKey.kind], t, n);
+function lm(e, t, n) {
+	return sm(e.publicKey, cm[e.publicKey.kind], t, n);
 }
-async function qp(e, t, n) {
-	let [r, ...i] = e.map(Hp), a = t.map(Hp), o = (e) => n >= e.from && n <= e.until;
+async function um(e, t, n) {
+	let [r, ...i] = e.map(am), a = t.map(am), o = (e) => n >= e.from && n <= e.until;
 	if (!r?.server || !o(r)) return null;
 	let s = r;
 	for (let t = 0; t <= e.length; t++) {
 		let e = s;
 		if (a.some((t) => Le(t.der, e.der))) return r;
 		let n;
-		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Le(s.subject, e.issuer) || !e.scheme || !Vp(s, r) || await Wp(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
+		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Le(s.subject, e.issuer) || !e.scheme || !im(s, r) || await sm(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
 		if (!n) return null;
 		s = n;
 	}
 	return null;
 }
 // src/account/hpke.ts
-var Jp = new Jt(), Yp = new Yt();
-async function Xp(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await $p(e, t, a, i).createSenderContext({
-		recipientPublicKey: Qp,
+var dm = new Yt(), fm = new Xt();
+async function pm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await gm(e, t, a, i).createSenderContext({
+		recipientPublicKey: hm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: em(o)
+		context: _m(o)
 	};
 }
-async function Zp(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await $p(e, t, a, r).createRecipientContext({
-		recipientKey: Qp,
+async function mm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await gm(e, t, a, r).createRecipientContext({
+		recipientKey: hm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), em(o);
+	return a.fill(0), _m(o);
 }
-var Qp = {};
-function $p({ id: e }, t, n, r) {
-	return new wn({
+var hm = {};
+function gm({ id: e }, t, n, r) {
+	return new Tn({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8504,11 +8631,11 @@ function $p({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new En(),
+		kdf: new Dn(),
 		aead: t
 	});
 }
-function em(e) {
+function _m(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8516,36 +8643,36 @@ function em(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var tm = BigInt(0), nm = BigInt(1), rm = BigInt(2), im = BigInt(7), am = BigInt(256), om = BigInt(113), sm = [], cm = [], lm = [];
-for (let e = 0, t = nm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], sm.push(2 * (5 * r + n)), cm.push((e + 1) * (e + 2) / 2 % 64);
-	let i = tm;
-	for (let e = 0; e < 7; e++) t = (t << nm ^ (t >> im) * om) % am, t & rm && (i ^= nm << (nm << BigInt(e)) - nm);
-	lm.push(i);
+var vm = BigInt(0), ym = BigInt(1), bm = BigInt(2), xm = BigInt(7), Sm = BigInt(256), Cm = BigInt(113), wm = [], Tm = [], Em = [];
+for (let e = 0, t = ym, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], wm.push(2 * (5 * r + n)), Tm.push((e + 1) * (e + 2) / 2 % 64);
+	let i = vm;
+	for (let e = 0; e < 7; e++) t = (t << ym ^ (t >> xm) * Cm) % Sm, t & bm && (i ^= ym << (ym << BigInt(e)) - ym);
+	Em.push(i);
 }
-var um = xp(lm, !0), dm = um[0], fm = um[1], pm = (e, t, n) => n > 32 ? wp(e, t, n) : Sp(e, t, n), mm = (e, t, n) => n > 32 ? Tp(e, t, n) : Cp(e, t, n);
-function hm(e, t = 24) {
+var Dm = Rp(Em, !0), Om = Dm[0], km = Dm[1], Am = (e, t, n) => n > 32 ? Vp(e, t, n) : zp(e, t, n), jm = (e, t, n) => n > 32 ? Hp(e, t, n) : Bp(e, t, n);
+function Mm(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = pm(a, o, 1) ^ n[r], c = mm(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Am(a, o, 1) ^ n[r], c = jm(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = cm[n], a = pm(t, i, r), o = mm(t, i, r), s = sm[n];
+			let r = Tm[n], a = Am(t, i, r), o = jm(t, i, r), s = wm[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= dm[r], e[1] ^= fm[r];
+		e[0] ^= Om[r], e[1] ^= km[r];
 	}
-	$f(n);
+	gp(n);
 }
-var gm = class e {
+var Nm = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8558,17 +8685,17 @@ var gm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, qf(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Qf(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, up(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = hp(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		ap(this.state32), hm(this.state32, this.rounds), ap(this.state32), this.posOut = 0, this.pos = 0;
+		Sp(this.state32), Mm(this.state32, this.rounds), Sp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Xf(this), Jf(e);
+		pp(this), dp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8584,7 +8711,7 @@ var gm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Xf(this, !1), Jf(e), this.finish();
+		pp(this, !1), dp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8598,94 +8725,94 @@ var gm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return qf(e), this.xofInto(new Uint8Array(e));
+		return up(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Zf(e, this), this.finished) throw Error("digest() was already called");
+		if (mp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, $f(this.state);
+		this.destroyed = !0, gp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, _m = /* @__PURE__ */ ((e, t, n, r = {}) => op(() => new gm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ sp(8)), { subtle: vm } = crypto, ym = vm, bm = { name: "ML-KEM-768" }, xm = "raw-public", Sm = async (e, t) => new Uint8Array(await vm.deriveBits({
+}, Pm = /* @__PURE__ */ ((e, t, n, r = {}) => Cp(() => new Nm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ wp(8)), { subtle: Fm } = crypto, Im = Fm, Lm = { name: "ML-KEM-768" }, Rm = "raw-public", zm = async (e, t) => new Uint8Array(await Fm.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Cm = async (e, t = "raw") => new Uint8Array(await vm.exportKey(t, e)), wm = new Tn(), Tm = {
-	id: wm.id,
+}, e, 256)), Bm = async (e, t = "raw") => new Uint8Array(await Fm.exportKey(t, e)), Vm = new En(), Hm = {
+	id: Vm.id,
 	async generate() {
-		let e = await vm.generateKey({
+		let e = await Fm.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Em(e.privateKey, await Cm(e.publicKey));
+		return Um(e.privateKey, await Bm(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await wm.encap({ recipientPublicKey: await Dm(e) });
+		let { enc: t, sharedSecret: n } = await Vm.encap({ recipientPublicKey: await Wm(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Em(e, t) {
+function Um(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Dm(t)
+				publicKey: await Wm(t)
 			};
-			return new Uint8Array(await wm.decap({
+			return new Uint8Array(await Vm.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw C();
+				throw S();
 			}));
 		}
 	};
 }
-var Dm = (e) => wm.deserializePublicKey(e).catch(() => {
-	throw C();
-}), Om = 1184, km = 1088, Am = {
+var Wm = (e) => Vm.deserializePublicKey(e).catch(() => {
+	throw S();
+}), Gm = 1184, Km = 1088, qm = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([vm.generateKey(bm, !1, ["encapsulateBits", "decapsulateBits"]), vm.generateKey("X25519", !1, ["deriveBits"])]);
-		return jm(async (t) => new Uint8Array(await ym.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Cm(e.publicKey, xm), await Cm(t.publicKey)));
+		let [e, t] = await Promise.all([Fm.generateKey(Lm, !1, ["encapsulateBits", "decapsulateBits"]), Fm.generateKey("X25519", !1, ["deriveBits"])]);
+		return Jm(async (t) => new Uint8Array(await Im.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Bm(e.publicKey, Rm), await Bm(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw C();
-		let t = e.slice(Om), [n, r, i] = await Promise.all([
-			vm.importKey(xm, e.slice(0, Om), bm, !0, ["encapsulateBits"]).catch(() => {
-				throw C();
+		if (e.length !== 1216) throw S();
+		let t = e.slice(Gm), [n, r, i] = await Promise.all([
+			Fm.importKey(Rm, e.slice(0, Gm), Lm, !0, ["encapsulateBits"]).catch(() => {
+				throw S();
 			}),
-			vm.importKey("raw", t, "X25519", !0, []),
-			vm.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await ym.encapsulateBits("ML-KEM-768", n), s = await Cm(i.publicKey), c = Mm(new Uint8Array(a), await Sm(i.privateKey, r), s, t);
+			Fm.importKey("raw", t, "X25519", !0, []),
+			Fm.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Im.encapsulateBits("ML-KEM-768", n), s = await Bm(i.publicKey), c = Ym(new Uint8Array(a), await zm(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function jm(e, t, n) {
+function Jm(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw C();
-			let i = r.slice(km), a = await vm.importKey("raw", i, "X25519", !0, []);
-			return Mm(await e(r.slice(0, km)), await Sm(t, a), i, n.slice(Om));
+			if (r.length !== 1120) throw S();
+			let i = r.slice(Km), a = await Fm.importKey("raw", i, "X25519", !0, []);
+			return Ym(await e(r.slice(0, Km)), await zm(t, a), i, n.slice(Gm));
 		}
 	};
 }
-function Mm(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = _m(i);
+function Ym(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = Pm(i);
 	for (let n of [
 		e,
 		t,
@@ -8693,86 +8820,86 @@ function Mm(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Nm;
-function Pm() {
-	return Nm ??= Am.generate().then(() => !0, () => !1), Nm;
+var Xm;
+function Zm() {
+	return Xm ??= qm.generate().then(() => !0, () => !1), Xm;
 }
 // src/account/channel.ts
-var { subtle: Fm } = crypto, Im = {
+var { subtle: Qm } = crypto, $m = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Lm = {
+}, eh = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Rm = 1, zm = 204800, Bm = 7948800, Vm = 16, Hm = 25, Um = 16, Wm = (e, t) => v(`sotto ${e} 1 ${t}`), Gm = b(0, 1);
-async function Km(e, t, n) {
-	let r = new Be(t);
-	if (r.integer(1) !== Im.identity) throw C();
+}, th = 1, nh = 204800, rh = 7948800, ih = 16, ah = 25, oh = 16, sh = (e, t) => v(`sotto ${e} 1 ${t}`), ch = b(0, 1);
+async function lh(e, t, n) {
+	let r = new Ve(t);
+	if (r.integer(1) !== $m.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw C();
+	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await qp(s, e.roots, n);
+	let l = await um(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Kp(l, y(Wm(e.service, "identity"), Gm, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new Be(a);
-	if (u.integer(1) !== Rm) throw C();
+	if (!await lm(l, y(sh(e.service, "identity"), ch, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new Ve(a);
+	if (u.integer(1) !== th) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw C();
+		if (m.has(e)) throw S();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Bm) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > rh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await ze(a),
+		hash: await Be(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function qm(e) {
-	if (e.keys.has(1) && await Pm()) return {
+async function uh(e) {
+	if (e.keys.has(1) && await Zm()) return {
 		suite: 1,
-		kem: Am
+		kem: qm
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Tm
+		kem: Hm
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Jm(e, t, n) {
-	let r = await n.generate(), i = y(b(Im.open, 1), b(Rm, 1), b(t, 2), e.hash), { enc: a, context: o } = await Xp(n, Jp, e.keys.get(t), y(Wm(e.service, "open"), Gm, i)), s = y(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function dh(e, t, n) {
+	let r = await n.generate(), i = y(b($m.open, 1), b(th, 1), b(t, 2), e.hash), { enc: a, context: o } = await pm(n, dm, e.keys.get(t), y(sh(e.service, "open"), ch, i)), s = y(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Ym(e.service, n, r, c, s, t)
+		finish: (t) => fh(e.service, n, r, c, s, t)
 	};
 }
-async function Ym(e, t, n, r, a, o) {
-	let s = new Be(o);
-	if (s.integer(1) !== Im.accept) throw C();
-	let c = s.take(Vm), l = s.bytes16(), u = s.take(32);
+async function fh(e, t, n, r, a, o) {
+	let s = new Ve(o);
+	if (s.integer(1) !== $m.accept) throw S();
+	let c = s.take(ih), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Xm(e, r, await (await Zp(t, Yp, n, l, y(Wm(e, "accept"), Gm, await ze(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await ph(e, r, await (await mm(t, fm, n, l, y(sh(e, "accept"), ch, await Be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!Le(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Zm(e, c, d.binding, d.toService, d.toClient);
+	return new mh(e, c, d.binding, d.toService, d.toClient);
 }
-async function Xm(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await ze(y(Wm(e, "transcript"), Gm, ...a)), s = up(Ap, n, t);
+async function ph(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Be(y(sh(e, "transcript"), ch, ...a)), s = Dp(qp, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => pp(Ap, s, y(Wm(e, t), Gm, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Fm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Ap(qp, s, y(sh(e, t), ch, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Qm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -8785,7 +8912,7 @@ async function Xm(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Zm = class {
+var mh = class {
 	id;
 	binding;
 	service;
@@ -8797,17 +8924,17 @@ var Zm = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Im.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Um > zm) throw new i("too_large");
-		return y(t, new Uint8Array(await Fm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b($m.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + oh > nh) throw new i("too_large");
+		return y(t, new Uint8Array(await Qm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Hm);
-		if (!Le(t, y(b(Im.data, 1), this.id, b(this.came++, 8)))) throw C();
+		let t = e.slice(0, ah);
+		if (!Le(t, y(b($m.data, 1), this.id, b(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await Fm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Hm)));
+			return new Uint8Array(await Qm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ah)));
 		} catch {
-			throw C();
+			throw S();
 		}
 	}
 	parameters(e, t, n) {
@@ -8817,21 +8944,21 @@ var Zm = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Wm(this.service, "frame"), Gm, b(e, 1), n)
+			additionalData: y(sh(this.service, "frame"), ch, b(e, 1), n)
 		};
 	}
 };
-function Qm(e) {
+function hh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
+var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Lm.busy ? "busy" : e === Lm.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === eh.busy ? "busy" : e === eh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, rh = class {
+}, bh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -8859,7 +8986,7 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Im.reset) throw new nh(t[t.length - 1] ?? 0);
+		if (t[0] === $m.reset) throw new yh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -8870,7 +8997,7 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, ih = class {
+}, xh = class {
 	session;
 	since = Date.now();
 	frames;
@@ -8883,7 +9010,7 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < th;
+		return !this.over && Date.now() - this.since < vh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -8891,7 +9018,7 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Qm(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(hh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -8902,14 +9029,14 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Im.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), eh));
+				let e = await this.session.open(await this.frames.expect($m.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), _h));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, ah = class {
+}, Sh = class {
 	way;
 	peer = null;
 	line = null;
@@ -8917,11 +9044,11 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + $m;
+		let n = Date.now() + gh;
 		for (let r = 0;; r++) {
-			let a = await oh(n, this.open());
+			let a = await Ch(n, this.open());
 			try {
-				return await oh(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Ch(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (!t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -8938,25 +9065,25 @@ var $m = 2e4, eh = 6e4, th = 33e5, nh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof nh) || t.reason !== Lm.identity || e > 0) throw t;
+			if (!(t instanceof yh) || t.reason !== eh.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new rh(o);
-			await oh(Date.now() + $m, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Im.identify])), this.peer = await Km(n, await e.expect(Im.identity), Date.now()));
-			let { suite: t, kem: a } = await qm(this.peer), s = await Jm(this.peer, t, a);
+			let e = new bh(o);
+			await Ch(Date.now() + gh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([$m.identify])), this.peer = await lh(n, await e.expect($m.identity), Date.now()));
+			let { suite: t, kem: a } = await uh(this.peer), s = await dh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new ih(e, await s.finish(await e.expect(Im.accept)), i);
+			let c = new xh(e, await s.finish(await e.expect($m.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function oh(e, t) {
+async function Ch(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -8967,12 +9094,12 @@ async function oh(e, t) {
 	}
 }
 // src/account/identity.ts
-var sh = class {
+var wh = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new ah({
+		this.domain = e.domain, this.asking = new Sh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -8990,9 +9117,9 @@ var sh = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw ch(r);
+			throw Th(r);
 		}
-		throw ch({
+		throw Th({
 			status: r,
 			headers: i,
 			body: {
@@ -9006,16 +9133,16 @@ var sh = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = gr());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _r());
 		let s = await this.asking.ask(async () => {
-			let a = r && await hr(r, {
+			let a = r && await gr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: gr(),
+				id: _r(),
 				method: e,
 				path: t,
 				headers: {
@@ -9032,34 +9159,34 @@ var sh = class {
 		};
 	}
 };
-function ch({ headers: e, body: t }) {
+function Th({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var lh = 16, uh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ze(y(v(e), b(0, 1), t))).subarray(0, lh))));
-async function dh(e) {
-	return (await uh(e)).join(".");
+var Eh = 16, Dh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Re((await Be(y(v(e), b(0, 1), t))).subarray(0, Eh))));
+async function Oh(e) {
+	return (await Dh(e)).join(".");
 }
-async function fh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ph(e, n) : e, s = new sh(o, r, i);
+async function kh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await Ah(e, n) : e, s = new wh(o, r, i);
 	try {
-		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(S(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(x(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await dh(o),
+				fingerprint: await Oh(o),
 				basis: a
 			},
-			keys: n.map(S),
+			keys: n.map(x),
 			clockOffsetMs: r
 		};
 	} finally {
 		s.close();
 	}
 }
-async function ph(e, t) {
-	let n = await uh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Ah(e, t) {
+	let n = await Dh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9067,7 +9194,7 @@ async function ph(e, t) {
 	};
 }
 // src/account/trust.ts
-async function mh(e) {
+async function jh(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9080,25 +9207,25 @@ async function mh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return hh(await t.json().catch(() => null));
+	return Mh(await t.json().catch(() => null));
 }
-function hh(e) {
+function Mh(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => S(String(e)))
+		roots: n.map((e) => x(String(e)))
 	};
 }
 // sdk/src/identity.ts
-function gh(e, t) {
+function Nh(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await mh((e, t) => fetch(n + String(e), t));
+			let e = await jh((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return fh({
+			return kh({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9108,11 +9235,11 @@ function gh(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function _h(e) {
-	let t = new vh(e);
+async function Ph(e) {
+	let t = new Fh(e);
 	return await t.join(), t;
 }
-var vh = class {
+var Fh = class {
 	store;
 	media;
 	publishing;
@@ -9131,7 +9258,7 @@ var vh = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = If(re(n, "en"), ie);
+		let { get: c, subscribe: l, dispatch: u } = $f(re(n, "en"), ie);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9143,7 +9270,7 @@ var vh = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Pe(this.store, this.media, {
 			codec: a,
-			scalability: Ff(a, d?.encodingInfo.bind(d)),
+			scalability: Qf(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9152,24 +9279,24 @@ var vh = class {
 		}), this.speakers.hidden = !0, this.sinks = new we(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Nf(this.store, this.publishing, this.sinks, {
+		})), this.stay = new Xf(this.store, this.publishing, this.sinks, {
 			socket: Te(e),
 			client: "sdk/1",
-			identity: gh(e, s),
+			identity: Nh(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Df), l((e) => {
-			this.draw(e), Wf(e.screen === "meeting"), this.emit("change", this);
+		}, Rf), l((e) => {
+			this.draw(e), sp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new zf((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new np((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9211,8 +9338,11 @@ var vh = class {
 	get chat() {
 		return this.store.get().chat;
 	}
+	get stats() {
+		return this.stay.stats;
+	}
 	get connection() {
-		return bh(this.store.get());
+		return Lh(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9230,7 +9360,7 @@ var vh = class {
 		xe(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = yh(t, n), i = new Lf(e, (t) => {
+		let r = Ih(t, n), i = new ep(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9238,7 +9368,7 @@ var vh = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ge(this.store.get()), yh(e, t))?.track ?? null;
+		return this.find(ge(this.store.get()), Ih(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9256,7 +9386,7 @@ var vh = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", bh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Lh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9287,8 +9417,8 @@ var vh = class {
 			track: r
 		};
 	}
-}, yh = (e, t) => t === "screen" ? `${e}/screen` : e, bh = ({ link: e, media: t }) => ({
+}, Ih = (e, t) => t === "screen" ? `${e}/screen` : e, Lh = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, vh as Meeting, r as SottoRoom, _h as join };
+export { i as Failure, Fh as Meeting, r as SottoRoom, Ph as join };
