@@ -33,7 +33,8 @@ var (
 // self-authenticating, so only closed rooms and rooms with an admission policy are stored.
 type Rooms struct {
 	ids *id.Rooms
-	db  *store.Store // nil: in memory only
+	db  *roomStore // nil: in memory only
+	env RoomEnvironment
 
 	mu         sync.Mutex
 	closed     map[string]bool // without a store
@@ -45,14 +46,67 @@ type Rooms struct {
 // NewRooms returns a Directory for the ids. Without a store, its state is lost when the process
 // ends.
 func NewRooms(ids *id.Rooms, db *store.Store) *Rooms {
-	return &Rooms{
-		ids: ids, db: db, closed: map[string]bool{}, doors: map[string]Door{}, codes: map[string]shortCode{},
+	r := &Rooms{
+		ids: ids, closed: map[string]bool{}, doors: map[string]Door{}, codes: map[string]shortCode{},
 		encryption: map[string]EncryptionPolicy{},
+	}
+	if db != nil {
+		r.db = &roomStore{Monitor: store.NewMonitor(db)}
+	}
+	return r
+}
+
+// RoomEnvironment tells Rooms about the node or cluster that it serves. All fields are optional.
+type RoomEnvironment struct {
+	// Monitor watches the store, so that calls fail quickly while the database is down.
+	Monitor *store.Monitor
+	// HasMeeting reports whether a meeting is running in a room. Such a room counts as open while
+	// the database is down.
+	HasMeeting func(room string) bool
+	// CheckCapacity refuses the creation of a room by returning an error.
+	CheckCapacity func() error
+}
+
+// SetEnvironment must be called before the Rooms is used.
+func (r *Rooms) SetEnvironment(env RoomEnvironment) {
+	r.env = env
+	if env.Monitor != nil {
+		r.db = &roomStore{env.Monitor}
 	}
 }
 
+// ErrDatabaseUnavailable is the refusal of a request that needs the database while that is down.
+var ErrDatabaseUnavailable error = &wire.Error{
+	Code: wire.Unavailable, Message: "the server's database is unavailable", Hint: "try again later; running meetings continue", RetryAfterMs: 5000,
+}
+
+// roomStore turns an outage of the database into a refusal that clients may see.
+type roomStore struct{ *store.Monitor }
+
+func (s *roomStore) View(ctx context.Context, f func(*store.Tx) error) error {
+	return refuseOutage(s.Monitor.View(ctx, f))
+}
+
+func (s *roomStore) Update(ctx context.Context, f func(*store.Tx) error) error {
+	return refuseOutage(s.Monitor.Update(ctx, f))
+}
+
+func refuseOutage(err error) error {
+	if errors.Is(err, store.ErrUnavailable) {
+		return ErrDatabaseUnavailable
+	}
+	return err
+}
+
 // Create implements Directory.
-func (r *Rooms) Create(context.Context) (string, error) { return r.ids.New(), nil }
+func (r *Rooms) Create(context.Context) (string, error) {
+	if r.env.CheckCapacity != nil {
+		if err := r.env.CheckCapacity(); err != nil {
+			return "", err
+		}
+	}
+	return r.ids.New(), nil
+}
 
 // Lookup implements Directory.
 func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
@@ -61,6 +115,9 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 		return "", refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
 	}
 	closed, err := r.isClosed(ctx, proper)
+	if errors.Is(err, ErrDatabaseUnavailable) && r.env.HasMeeting != nil && r.env.HasMeeting(proper) {
+		return proper, nil
+	}
 	if err != nil {
 		return "", err
 	}

@@ -93,6 +93,9 @@ func (h *Handler) findRoom(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		if frontend.Status(err) == http.StatusNotFound {
 			h.guesses.wrong(from, time.Now())
+			if h.cfg.Cluster != nil {
+				h.cfg.Cluster.ReportGuess(r.Context(), r.RemoteAddr)
+			}
 		}
 		refuse(w, frontend.Status(err), err)
 		return

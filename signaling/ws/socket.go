@@ -26,6 +26,9 @@ type socket struct {
 	link *signaling.Link
 	busy atomic.Bool // a request is being executed
 
+	remote  string
+	cluster Cluster // nil once the connection is known to be served on this node
+
 	// Not the request's context: the handshake has taken the connection over, and package signaling decides when it ends.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -38,19 +41,19 @@ type socket struct {
 	beats   sync.WaitGroup // holds a ping that is under way
 }
 
-func newSocket(h *Handler, conn *websocket.Conn, out *bundle, link *signaling.Link) *socket {
-	s := &socket{h: h, conn: conn, out: out, link: link}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
-	return s
-}
-
-// serve is the socket's goroutine. The Link is disconnected when nothing of the connection runs any more.
+// serve is the socket's goroutine. A connection that is proxied gives up its Link; otherwise the
+// Link is disconnected after all goroutines of the connection have stopped.
 func (s *socket) serve() {
-	defer s.link.Disconnect()
 	s.heard.Store(s.h.now())
 	s.h.watch(s)
 	s.link.Carry(s.write)
-	s.read()
+	if route, first := s.read(); route.Upstream != nil {
+		defer route.Release()
+		s.link.Disconnect()
+		s.proxy(route, first)
+	} else {
+		defer s.link.Disconnect()
+	}
 	s.end()
 	s.h.forget(s)
 	s.mu.Lock()
@@ -65,17 +68,26 @@ func (s *socket) end() {
 	_ = s.conn.CloseNow()
 }
 
-func (s *socket) read() {
+// read passes frames to the Link until the connection ends or a frame is routed to another node.
+func (s *socket) read() (route Route, first []byte) {
 	for {
 		kind, frame, err := s.conn.Read(context.Background()) // until the connection is closed
 		if err != nil {
-			return // a frame above readLimit has been answered with close code 1009
+			return Route{}, nil // a frame above readLimit has been answered with close code 1009
 		}
 		s.heard.Store(s.h.now())
 		if kind != websocket.MessageText {
 			frame = nil // refused as malformed
 		}
 		s.busy.Store(true)
+		if s.cluster != nil {
+			if route, err = s.route(frame); err != nil || route.Upstream != nil {
+				return route, frame
+			}
+			if route.Local {
+				s.cluster = nil
+			}
+		}
 		s.link.Receive(s.ctx, frame)
 		s.busy.Store(false)
 	}

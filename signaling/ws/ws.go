@@ -2,8 +2,9 @@
 // calls under /api/v1 that precede it (docs/reference/signaling.md).
 //
 // It checks the origin, limits the size of frames, applies write timeouts, detects dead connections
-// with WebSocket pings, and closes a connection with the code that package signaling specifies. It
-// does not interpret frames.
+// with WebSocket pings, and closes a connection with the code that package signaling specifies. In a
+// cluster it reads the room from a connection's first request, and proxies the connection to the
+// room's owner. It does not otherwise interpret frames.
 //
 // Guarantees:
 //   - A connection is disconnected from the Service only after its goroutines have stopped, and
@@ -12,6 +13,7 @@
 package ws
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -38,6 +40,8 @@ type Config struct {
 	DistrustLoopback bool
 	// WriteTimeout bounds one write to a socket [10 s].
 	WriteTimeout time.Duration
+	// Cluster routes connections to other nodes; nil on a single node.
+	Cluster Cluster
 }
 
 // Handler serves /ws and /api/v1/meetings.
@@ -92,8 +96,13 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.mux.Serv
 // readLimit is above the limit of a frame, so that one which is too large is refused by name and not by a cut.
 const readLimit = 4 * wire.MaxFrameBytes
 
-// socket is one WebSocket, from its handshake to its end.
 func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
+	h.accept(context.Background(), w, r, h.cfg.Cluster)
+}
+
+// accept performs the handshake of a WebSocket and starts its goroutine, whose context derives from
+// ctx. With a nil cluster the connection is served on this node.
+func (h *Handler) accept(ctx context.Context, w http.ResponseWriter, r *http.Request, cluster Cluster) {
 	if !frontend.SameOrigin(r, h.cfg.Origins) && !slices.Contains(h.cfg.Embedders, r.Header.Get("Origin")) {
 		refuse(w, http.StatusForbidden, &wire.Error{
 			Code: wire.Forbidden, Message: "cross-origin connection refused", Hint: "add the origin to server.embedders in the server's configuration",
@@ -123,7 +132,9 @@ func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
 	}
 	conn.SetReadLimit(readLimit)
 	// A goroutine of its own, so that the request, its buffers and the stack that has grown with it are let go.
-	go newSocket(h, conn, own.bundle, link).serve()
+	s := &socket{h: h, conn: conn, out: own.bundle, link: link, cluster: cluster, remote: r.RemoteAddr}
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	go s.serve()
 }
 
 func offers(r *http.Request, protocol string) bool {

@@ -1,0 +1,127 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+)
+
+// ErrUnavailable means that a Monitor refused or interrupted a call because the database is down.
+// An interrupted write may have been committed.
+var ErrUnavailable = errors.New("store: the database is unavailable")
+
+const (
+	probeInterval = 500 * time.Millisecond
+	// outageAfter is how long probes must fail, or one must hang, before the database counts as down.
+	outageAfter = 1500 * time.Millisecond
+	// recoveryTimeout bounds a probe during an outage. It allows for connection attempts to several
+	// hosts, of which the first ones do not answer.
+	recoveryTimeout = 10 * time.Second
+)
+
+var probe = plain(`SELECT 1`)
+
+// Monitor gives access to a Store to callers that cannot wait for a database failover. While its
+// probes fail, transactions return ErrUnavailable at once, including those under way.
+type Monitor struct {
+	store *Store
+
+	mu        sync.Mutex
+	available context.Context // ends when an outage begins
+	interrupt context.CancelFunc
+}
+
+// NewMonitor returns a Monitor that considers the database available until Run finds otherwise.
+func NewMonitor(s *Store) *Monitor {
+	m := &Monitor{store: s}
+	m.available, m.interrupt = context.WithCancel(context.Background())
+	return m
+}
+
+// Run probes a PostgreSQL database until the context ends. A local file is not probed.
+func (m *Monitor) Run(ctx context.Context) error {
+	if !Remote(m.store.cfg.Database) {
+		<-ctx.Done()
+		return nil
+	}
+	tick := time.NewTicker(probeInterval)
+	defer tick.Stop()
+	for answeredAt := time.Now(); ; {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+		switch err := m.probe(ctx); {
+		case ctx.Err() != nil:
+		case err == nil:
+			if m.setAvailable(true) {
+				m.store.cfg.Log.Info("database available again", "after", time.Since(answeredAt).Round(time.Second))
+			}
+			answeredAt = time.Now()
+		case time.Since(answeredAt) >= outageAfter && m.setAvailable(false):
+			m.store.cfg.Log.Warn("database unavailable: running meetings continue, other requests are refused", "err", err)
+		}
+	}
+}
+
+func (m *Monitor) probe(ctx context.Context) error {
+	timeout := outageAfter
+	if !m.Available() {
+		timeout = recoveryTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return m.store.engine.view(ctx, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
+}
+
+// setAvailable reports whether the state has changed.
+func (m *Monitor) setAvailable(available bool) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case available == (m.available.Err() == nil):
+		return false
+	case available:
+		m.available, m.interrupt = context.WithCancel(context.Background())
+	default:
+		m.interrupt()
+	}
+	return true
+}
+
+func (m *Monitor) period() context.Context {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.available
+}
+
+// Available reports whether the database answers.
+func (m *Monitor) Available() bool { return m.period().Err() == nil }
+
+// Do calls f with a context that ends when an outage begins.
+func (m *Monitor) Do(ctx context.Context, f func(context.Context) error) error {
+	available := m.period()
+	if available.Err() != nil {
+		return ErrUnavailable
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(available, cancel)()
+	err := f(ctx)
+	if err != nil && available.Err() != nil {
+		return ErrUnavailable
+	}
+	return err
+}
+
+// View is Store.View within Do.
+func (m *Monitor) View(ctx context.Context, f func(*Tx) error) error {
+	return m.Do(ctx, func(ctx context.Context) error { return m.store.View(ctx, f) })
+}
+
+// Update is Store.Update within Do.
+func (m *Monitor) Update(ctx context.Context, f func(*Tx) error) error {
+	return m.Do(ctx, func(ctx context.Context) error { return m.store.Update(ctx, f) })
+}

@@ -1,0 +1,119 @@
+package ws
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Cluster connects a Handler to the other nodes of a cluster.
+type Cluster interface {
+	// Route finds the node that serves a join, knock or resume of the client at the address remote.
+	// An error, which should be a *wire.Error, ends the connection.
+	Route(ctx context.Context, remote string, request wire.Request) (Route, error)
+	// ReportGuess passes an invalid meeting code's sender to CountGuess on the other nodes.
+	ReportGuess(ctx context.Context, remote string)
+}
+
+// Route says where a connection is served. The zero value means that this node answers the request,
+// and that the next one is routed again.
+type Route struct {
+	// Local keeps the connection on this node.
+	Local bool
+	// Upstream, if set, is a connection to ServeProxied on the room's owner. Lost ends when that node
+	// ceases to be the owner. Release is called once the connection is no longer used.
+	Upstream *websocket.Conn
+	Lost     context.Context
+	Release  func()
+}
+
+// upstreamReadLimit is above the size of any frame that a server sends.
+const upstreamReadLimit = 8 << 20
+
+// ServeProxied serves a WebSocket that another node proxies. It is not routed again, and its
+// requests carry the values of the request's context.
+func (h *Handler) ServeProxied(w http.ResponseWriter, r *http.Request) {
+	h.accept(context.WithoutCancel(r.Context()), w, r, nil)
+}
+
+// CountGuess counts an invalid meeting code that another node has received from the address remote.
+func (h *Handler) CountGuess(remote string) { h.guesses.wrong(ratelimit.SourceOf(remote), time.Now()) }
+
+// route decides where a frame is served. It closes the connection if it returns an error.
+func (s *socket) route(frame []byte) (Route, error) {
+	f, malformed := wire.Decode(frame)
+	if malformed != nil {
+		return Route{}, nil
+	}
+	route, err := s.cluster.Route(s.ctx, s.remote, f.Request)
+	if err == nil {
+		return route, nil
+	}
+	// Every client retries a resume after a closed connection, but not after every error code.
+	if _, resumes := f.Request.(*wire.Resume); !resumes {
+		refusal := &wire.Error{Code: wire.Internal, Message: "internal server error", Hint: "see the server log"}
+		errors.As(err, &refusal)
+		if reply, err := wire.EncodeReply(f.ID, &wire.Failure{Error: *refusal}); err == nil {
+			_ = s.writeFrame(s.ctx, s.conn, websocket.MessageText, reply) // the connection is closed either way
+		}
+	}
+	_ = s.conn.Close(websocket.StatusTryAgainLater, "the meeting is unavailable")
+	return Route{}, err
+}
+
+// proxy relays frames between the client and the room's owner until either side ends. Each
+// direction holds one frame at a time, so a slow reader slows the sender down.
+func (s *socket) proxy(route Route, frame []byte) {
+	upstream := route.Upstream
+	upstream.SetReadLimit(upstreamReadLimit)
+	relayed := make(chan struct{})
+	go func() {
+		defer close(relayed)
+		s.relayToClient(route)
+	}()
+	for kind := websocket.MessageText; ; {
+		s.busy.Store(true)
+		err := s.writeFrame(route.Lost, upstream, kind, frame)
+		s.busy.Store(false)
+		if err != nil {
+			break // relayToClient fails too, and tells the client why
+		}
+		if kind, frame, err = s.conn.Read(context.Background()); err != nil {
+			_ = upstream.CloseNow()
+			break
+		}
+		s.heard.Store(s.h.now())
+	}
+	<-relayed
+}
+
+// relayToClient passes on the owner's frames and its close frame. If the owner is lost, it closes
+// the connection so that the client resumes.
+func (s *socket) relayToClient(route Route) {
+	defer s.end()
+	defer func() { _ = route.Upstream.CloseNow() }()
+	for {
+		kind, frame, err := route.Upstream.Read(route.Lost)
+		if err != nil {
+			closing := websocket.CloseError{Code: websocket.StatusServiceRestart, Reason: "the meeting has moved"}
+			errors.As(err, &closing)
+			_ = s.conn.Close(closing.Code, closing.Reason)
+			return
+		}
+		if s.writeFrame(s.ctx, s.conn, kind, frame) != nil {
+			return
+		}
+	}
+}
+
+func (s *socket) writeFrame(ctx context.Context, to *websocket.Conn, kind websocket.MessageType, frame []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, s.h.cfg.WriteTimeout)
+	defer cancel()
+	return to.Write(ctx, kind, frame)
+}
