@@ -67,6 +67,9 @@ type RoomEnvironment struct {
 	CheckCapacity func() error
 }
 
+// HasMeeting reports whether a Service serves a meeting in the room with that canonical id.
+func HasMeeting(s *Service, room string) bool { return s.room(room) != nil }
+
 // SetEnvironment must be called before the Rooms is used.
 func (r *Rooms) SetEnvironment(env RoomEnvironment) {
 	r.env = env
@@ -100,6 +103,9 @@ func refuseOutage(err error) error {
 
 // Create implements Directory.
 func (r *Rooms) Create(context.Context) (string, error) {
+	if r.db != nil && !r.db.Available() {
+		return "", ErrDatabaseUnavailable
+	}
 	if r.env.CheckCapacity != nil {
 		if err := r.env.CheckCapacity(); err != nil {
 			return "", err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -47,17 +48,36 @@ func (r roomArg) path(elements ...string) string {
 
 // Run lists the meetings.
 func (conferencesList) Run(c *ctlCommand, env environment) error {
-	var out struct{ Conferences []admin.Conference }
+	var out struct {
+		Conferences []admin.Conference
+		Unreachable []string
+	}
 	return c.call(env, http.MethodGet, "/conferences", nil, &out, func(w io.Writer) {
+		defer printUnreachable(w, out.Unreachable)
 		if len(out.Conferences) == 0 {
 			fmt.Fprintln(w, "no active meetings")
 			return
 		}
-		fmt.Fprintln(w, "ROOM\tPARTICIPANTS\tENCRYPTION")
+		clustered := out.Conferences[0].Node != ""
+		fmt.Fprintln(w, "ROOM\tPARTICIPANTS\tENCRYPTION"+columnsIf(clustered, "NODE", "STANDBY"))
 		for _, m := range out.Conferences {
-			fmt.Fprintf(w, "%s\t%d\t%s\n", m.Room, len(m.Participants), describeEncryption(m.Encryption))
+			fmt.Fprintf(w, "%s\t%d\t%s%s\n", m.Room, len(m.Participants), describeEncryption(m.Encryption), columnsIf(clustered, m.Node, cmp.Or(m.Standby, "none")))
 		}
 	})
+}
+
+// columnsIf returns further cells of a table row if they are wanted.
+func columnsIf(wanted bool, cells ...string) string {
+	if !wanted {
+		return ""
+	}
+	return "\t" + strings.Join(cells, "\t")
+}
+
+func printUnreachable(w io.Writer, nodes []string) {
+	if len(nodes) > 0 {
+		fmt.Fprintln(w, "\nincomplete: no answer from", strings.Join(nodes, ", "))
+	}
 }
 
 // Run creates a room.
@@ -78,6 +98,9 @@ func (v conferencesGet) Run(c *ctlCommand, env environment) error {
 	return c.call(env, http.MethodGet, v.path(), nil, &out, func(w io.Writer) {
 		printParticipants(w, out.Participants)
 		fmt.Fprintf(w, "\nencryption: %s\n", describeEncryption(out.Encryption))
+		if out.Node != "" {
+			fmt.Fprintf(w, "node: %s\nstandby: %s\n", out.Node, cmp.Or(out.Standby, "none"))
+		}
 	})
 }
 

@@ -28,21 +28,26 @@ type (
 
 // Run lists the allocations.
 func (turnList) Run(c *ctlCommand, env environment) error {
-	var out struct{ Allocations []admin.Allocation }
+	var out struct {
+		Allocations []admin.Allocation
+		Unreachable []string
+	}
 	return c.call(env, http.MethodGet, "/turn/allocations", nil, &out, func(w io.Writer) {
+		defer printUnreachable(w, out.Unreachable)
 		if len(out.Allocations) == 0 {
 			fmt.Fprintln(w, "no allocations")
 			return
 		}
-		fmt.Fprintln(w, "ID\tUSER\tREALM\tTRANSPORT\tCLIENT\tRELAYED\tCHANNELS\tBYTES UP\tBYTES DOWN\tEXPIRES")
+		fmt.Fprintln(w, "ID\tUSER\tREALM\tTRANSPORT\tCLIENT\tRELAYED\tCHANNELS\tBYTES UP\tBYTES DOWN\tEXPIRES"+columnsIf(out.Allocations[0].Node != "", "NODE"))
 		for _, a := range out.Allocations {
 			var up, down uint64
 			for _, r := range a.Relays {
 				up, down = up+r.UpBytes, down+r.DownBytes
 			}
 			// User names are untrusted: quoting keeps control characters out of the terminal.
-			fmt.Fprintf(w, "%s\t%q\t%s\t%s\t%s\t%s/%s\t%d\t%d\t%d\t%s\n",
-				a.ID, a.User, a.Realm, a.Transport, a.Client, a.Relayed, a.Protocol, len(a.Channels), up, down, a.Expires.Local().Format(time.TimeOnly))
+			fmt.Fprintf(w, "%s\t%q\t%s\t%s\t%s\t%s/%s\t%d\t%d\t%d\t%s%s\n",
+				a.ID, a.User, a.Realm, a.Transport, a.Client, a.Relayed, a.Protocol, len(a.Channels), up, down, a.Expires.Local().Format(time.TimeOnly),
+				columnsIf(a.Node != "", a.Node))
 		}
 	})
 }

@@ -33,6 +33,7 @@ type (
 	conferenceList struct {
 		Body struct {
 			Conferences []Conference `json:"conferences" nullable:"false"`
+			Unreachable []string     `json:"unreachable,omitempty" nullable:"false" doc:"Nodes of the cluster that did not answer, and whose meetings are missing."`
 		}
 	}
 	oneConference struct {
@@ -125,10 +126,12 @@ func (o operations) register(api huma.API) {
 
 func (o operations) listConferences(ctx context.Context, _ *nothing) (*conferenceList, error) {
 	list, err := o.cfg.Conferences.Conferences(ctx)
+	unreachable, err := splitPartial(err)
 	if err != nil {
 		return nil, o.refusal("list conferences", err)
 	}
 	out := &conferenceList{}
+	out.Body.Unreachable = unreachable
 	out.Body.Conferences = make([]Conference, len(list)) // [] rather than null
 	for i, c := range list {
 		out.Body.Conferences[i] = whole(c)
@@ -222,6 +225,9 @@ func (o operations) refusal(doing string, err error) error {
 	}
 	if errors.Is(err, ErrRefused) {
 		return problem.New(http.StatusConflict, doing+": "+err.Error(), "check the [recording] section of the configuration, which enables recording and sets its directory and limits")
+	}
+	if unavailable := (*UnavailableError)(nil); errors.As(err, &unavailable) {
+		return unavailable.toResponse(doing)
 	}
 	o.log.Error("admin request failed", "doing", doing, "err", err)
 	return problem.New(http.StatusInternalServerError, doing+": failed", "see the node's log for the cause")

@@ -15,6 +15,8 @@ type Conference struct {
 	Room         string            `json:"room" doc:"Room ID, as in the meeting link." example:"k3j5d-aaq2w-m7x4c-pz6tn-bbhe2a"`
 	Participants []Participant     `json:"participants" nullable:"false"`
 	Encryption   MeetingEncryption `json:"encryption,omitzero" required:"false"`
+	Node         string            `json:"node,omitempty" doc:"In a cluster, the node that owns the meeting."`
+	Standby      string            `json:"standby,omitempty" doc:"In a cluster, the node that takes the meeting over if its owner fails; omitted if there is none."`
 }
 
 // Participant is somebody in a meeting.

@@ -18,6 +18,7 @@ type Relay interface {
 // Allocation is a relayed address that a TURN client holds.
 type Allocation struct {
 	ID        string    `json:"id"`
+	Node      string    `json:"node,omitempty" doc:"In a cluster, the node that holds the allocation."`
 	Realm     string    `json:"realm"`
 	User      string    `json:"user" doc:"User that quotas are charged to. For time-limited credentials, the part of the username after the expiry time."`
 	Transport string    `json:"transport" enum:"udp,tcp,tls,dtls" doc:"Transport between the client and the server."`
@@ -63,6 +64,7 @@ type (
 	allocationList struct {
 		Body struct {
 			Allocations []Allocation `json:"allocations" nullable:"false"`
+			Unreachable []string     `json:"unreachable,omitempty" nullable:"false" doc:"Nodes of the cluster that did not answer, and whose allocations are missing."`
 		}
 	}
 	inAllocation struct {
@@ -83,10 +85,12 @@ func (o operations) registerRelay(api huma.API) {
 
 func (o operations) listAllocations(ctx context.Context, _ *nothing) (*allocationList, error) {
 	list, err := o.cfg.Relay.Allocations(ctx)
+	unreachable, err := splitPartial(err)
 	if err != nil {
 		return nil, o.refusal("list allocations", err)
 	}
 	out := &allocationList{}
+	out.Body.Unreachable = unreachable
 	out.Body.Allocations = make([]Allocation, len(list)) // [] rather than null, and within
 	for i, a := range list {
 		a.Permissions, a.Channels, a.Relays = append([]string{}, a.Permissions...), append([]Channel{}, a.Channels...), append([]Relayed{}, a.Relays...)

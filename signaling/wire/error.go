@@ -25,6 +25,7 @@ const (
 	InLobby            Code = "lobby"               // a host must admit the client; send knock
 	RoomLocked         Code = "room_locked"         // a host has locked the room
 	Misdirected        Code = "misdirected"         // accounts are served at another address of this appliance
+	Unavailable        Code = "unavailable"         // the server is overloaded, or its database or the meeting's node is unreachable; see retryAfterMs
 )
 
 // Values returns the known codes.
@@ -33,7 +34,7 @@ func (Code) Values() []string {
 		string(BadRequest), string(UnsupportedVersion), string(Unauthorized), string(TokenExpired), string(Forbidden),
 		string(RoomClosed), string(RoomFull), string(NotFound), string(TooLarge), string(RateLimited), string(TooMany),
 		string(Conflict), string(StaleOffer), string(SessionGone), string(Internal), string(UnsupportedCodec),
-		string(InLobby), string(RoomLocked), string(Misdirected),
+		string(InLobby), string(RoomLocked), string(Misdirected), string(Unavailable),
 	}
 }
 

@@ -43,7 +43,7 @@ const soonMs = 3000; // for a session to end after it began
 const restsMs = [1000, 2000, 4000, 8000, 15_000];
 
 /** What passes by itself. All else needs somebody to do something. */
-const passing = new Set(['network', 'internal', 'rate_limited', 'room_full', 'too_many']);
+const passing = new Set(['network', 'internal', 'rate_limited', 'room_full', 'too_many', 'unavailable']);
 
 /** How long to rest before another try: what the server asked for, or longer each time. */
 function restMs(tries: number, asked: number): number {

@@ -943,7 +943,8 @@ export type Code =
   | "unsupported_codec"
   | "lobby"
   | "room_locked"
-  | "misdirected";
+  | "misdirected"
+  | "unavailable";
 
 /** SetEncryptionOK confirms the policy. */
 export interface SetEncryptionOK {

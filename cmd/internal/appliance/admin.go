@@ -173,9 +173,12 @@ func toAdminMedia(e sfu.EndpointInfo) admin.Media {
 	return m
 }
 
-// adminError maps the signaling errors that mean "not found" to admin.ErrNotFound.
+// adminError maps the signaling errors that mean "not found" or "unavailable" to those of package admin.
 func adminError(err error) error {
 	var refusal *wire.Error
+	if errors.As(err, &refusal) && refusal.Code == wire.Unavailable {
+		return &admin.UnavailableError{Reason: refusal.Message, RetryAfter: time.Duration(refusal.RetryAfterMs) * time.Millisecond}
+	}
 	if errors.As(err, &refusal) && (refusal.Code == wire.NotFound || refusal.Code == wire.RoomClosed) {
 		return fmt.Errorf("%w: %w", admin.ErrNotFound, err)
 	}

@@ -145,6 +145,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if child := findChild(a.children, "kms"); child != nil && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
+	a.group.Go("database monitor", a.meetings.database.Run)
 	a.group.Go("https certificate", a.cert.Watch)
 	a.group.Go("admin certificate", adminCert.Watch)
 	a.group.Go("reload", run.OnHangup(a.reload))
@@ -173,14 +174,14 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 	return admin.New(admin.Config{
 		Authorized:  adminToken.Matches,
 		Ready:       a.ready,
-		Services:    func() []string { return describeChildren(a.children) },
+		Services:    func() []string { return append(describeChildren(a.children), a.meetings.describeDatabase()...) },
 		Metrics:     metrics.Handler(),
 		Conferences: a.meetings,
 		Recordings:  a.meetings,
 		Tokens:      a.meetings,
 		Encryption:  a.meetings,
 		Relay:       a.meetings.relay,
-		Activity:    a.meetings.activity,
+		Activity:    monitoredActivity{a.meetings.activity, a.meetings.database},
 		Witness:     a.meetings.activity.recordAdminRequest,
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),

@@ -54,6 +54,7 @@ type meetings struct {
 	watching   *run.Group      // records TURN refusals; nil: TURN is disabled
 	releaser   *memoryReleaser // observes SFU events on their way to signaling
 	store      *store.Store
+	database   *store.Monitor // of the store
 	rooms      *signaling.Rooms
 	tokens     *signaling.Tokens
 	handler    http.Handler
@@ -88,6 +89,8 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	}
 	m.activity = newActivityLog(cfg.Activity, m.store, opts.Version, log, metrics)
 	m.rooms = signaling.NewRooms(id.NewRooms(seed.Derive("rooms").Key()), m.store)
+	m.database = store.NewMonitor(m.store)
+	m.rooms.SetEnvironment(signaling.RoomEnvironment{Monitor: m.database, HasMeeting: m.Running})
 	m.relay = &turnServer{cfg: cfg.TURN, log: log}
 	if err := m.relay.loadCredentials(seed); err != nil {
 		return nil, err
@@ -208,6 +211,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		return m.node.Stats(ctx)
 	})
 	exposeQualityScores(metrics, m.node)
+	m.exposeDatabase(metrics)
 	return m, nil
 }
 

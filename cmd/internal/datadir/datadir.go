@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity"
+	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/signaling"
@@ -57,7 +58,7 @@ func BackupState(data string) string { return filepath.Join(data, "backup") }
 func CoreStore(data string, cfg config.Config) store.Config {
 	return store.Config{
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
-		Domains:  []*store.Domain{signaling.Domain, activity.Domain},
+		Domains:  []*store.Domain{signaling.Domain, activity.Domain, directory.Domain},
 	}
 }
 

@@ -89,6 +89,7 @@ var statuses = map[wire.Code]int{
 	wire.TooLarge:     http.StatusRequestEntityTooLarge,
 	wire.RateLimited:  http.StatusTooManyRequests,
 	wire.TooMany:      http.StatusServiceUnavailable,
+	wire.Unavailable:  http.StatusServiceUnavailable,
 	wire.Internal:     http.StatusInternalServerError,
 }
 

@@ -547,6 +547,8 @@ export const en = {
   'hint.e2ee_downgrade': 'Ask the host to check the link, and tell the server’s administrator.',
   'error.e2ee_no_key': 'The message was not sent because encryption is not ready.',
   'hint.e2ee_no_key': 'Try again in a moment.',
+  'error.unavailable': 'The server is busy or temporarily unavailable.',
+  'hint.unavailable': 'Try again in a moment. If the problem persists, contact the server administrator.',
   'error.misdirected': 'You cannot use your account at this address.',
   'hint.misdirected': 'Open the site at the address your administrator gave you and sign in there.',
   'hint.misdirected.to': 'Open {address} and sign in there.',

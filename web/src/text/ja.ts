@@ -549,6 +549,8 @@ export const ja: Record<Key, string> = {
   'hint.e2ee_downgrade': 'ホストにリンクの確認を依頼し、サーバーの管理者に連絡してください。',
   'error.e2ee_no_key': '暗号化の準備ができていないため、メッセージを送信できませんでした。',
   'hint.e2ee_no_key': 'しばらくしてからもう一度お試しください。',
+  'error.unavailable': 'サーバーが混み合っているか、一時的に利用できません。',
+  'hint.unavailable': 'しばらくしてからもう一度お試しください。解決しない場合は、サーバーの管理者にお問い合わせください。',
   'error.misdirected': 'このアドレスでは、アカウントを利用できません。',
   'hint.misdirected': '案内された正しいアドレスでサイトを開き、サインインしてください。',
   'hint.misdirected.to': '{address} を開いて、サインインしてください。',

@@ -39,7 +39,7 @@ const (
 	headerHost   = "Sotto-Host"
 
 	// maxRequestBytes is above the body limit of every handler, which refuses a longer body itself.
-	maxRequestBytes  = 1 << 20
+	maxRequestBytes  = 256 << 10
 	maxResponseBytes = 64 << 20
 	// retryTime bounds the attempts to deliver one request.
 	retryTime     = 6 * time.Second
