@@ -1,0 +1,77 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// concurrentMoves bounds the meetings that are frozen at a time, so that each gap stays short.
+const concurrentMoves = 1
+
+// movePollInterval is how often a draining node checks whether the standby is ready.
+const movePollInterval = 200 * time.Millisecond
+
+// tryMove hands the meeting to its first standby once every participant can follow, or after
+// validationTimeout; the new owner then restarts ICE for the others. It returns nil if the meeting
+// stays for now.
+func (o *owner) tryMove(ctx context.Context) error {
+	if len(o.succession.followers) == 0 {
+		o.drainingAt = time.Time{}
+		return nil
+	}
+	if o.drainingAt.IsZero() {
+		o.drainingAt = time.Now()
+	}
+	target := o.succession.followers[0]
+	current := target.acknowledged == kindCopy || target.acknowledged == kindICE
+	if ready := o.succession.followable() || time.Since(o.drainingAt) >= validationTimeout; !ready || !current || target.failed {
+		time.AfterFunc(movePollInterval, func() { notify(o.wake) })
+		return nil
+	}
+	select {
+	case o.m.moving <- struct{}{}:
+		defer func() { <-o.m.moving }()
+	case <-o.meeting.Pending(): // held output must not wait for the moves of other meetings
+		notify(o.wake)
+		return nil
+	case <-time.After(checkpointInterval):
+		return nil
+	}
+	if target.conn.closed() || !o.m.draining.Load() {
+		return nil
+	}
+	return o.move(ctx, target)
+}
+
+// move freezes the meeting and sends its final checkpoint. No witness is needed: the owner never
+// resumes, and the target is the only other node that can hold keys.
+func (o *owner) move(ctx context.Context, target *follower) error {
+	checkpoint, err := o.meeting.Export(ctx, Freeze)
+	if err != nil {
+		return o.exportFailed(ctx, err)
+	}
+	request := message{Kind: kindHandover, Term: o.id, Standbys: o.succession.ids(), Sessions: checkpoint.Sessions(), Data: checkpoint.Full()}
+	// It is sent once. A repetition could reach a restarted target, which would then use the
+	// indices of its predecessor again.
+	reply, err := target.conn.call(ctx, request)
+	if err == nil && reply.Status != statusOK && reply.Status != statusSuperseded {
+		err = errors.New(reply.Detail)
+	}
+	if err != nil {
+		o.m.counters.lost.Add(1)
+		o.log.Error("move not confirmed: participants may have to rejoin", "to", target.info.ID, "err", err)
+		o.abandoned.Store(true)
+		return err
+	}
+	if reply.Status == statusOK {
+		_ = checkpoint.Commit(ctx) // what is not sent here is sent after the clients resume
+	}
+	o.meeting.Abandon()
+	if o.term != nil {
+		o.retireTerm(ctx)
+	}
+	o.m.counters.moves.Add(1)
+	o.log.Info("meeting moved", "to", target.info.ID)
+	return errMoved
+}
