@@ -27,6 +27,7 @@ apt_packages=(
   libsrtp2-dev            # reference implementation for the double SRTP transform
   nginx                   # reverse proxy in front of the appliance
   simple-whip-client      # GStreamer WHIP publisher
+  spin                    # model checker for the takeover protocol
 )
 
 if [ "${1:-}" = compare ]; then
