@@ -112,11 +112,11 @@ func (l *Lab) SumMetric(ctx context.Context, name string) (sum float64, err erro
 // MemberStates returns the state of each member, by name, as this node sees it.
 func (n *Node) MemberStates(ctx context.Context) (map[string]string, error) {
 	var list struct {
-		Items []struct{ Name, State string }
+		Nodes []struct{ Name, State string }
 	}
 	err := n.Admin(ctx, http.MethodGet, "/nodes", nil, &list)
 	states := map[string]string{}
-	for _, member := range list.Items {
+	for _, member := range list.Nodes {
 		states[member.Name] = member.State
 	}
 	return states, err

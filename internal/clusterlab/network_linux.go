@@ -11,8 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/netns"
 )
 
-// nodeDevice is the interface of a node in its namespace.
-const nodeDevice = "eth0"
+// NodeDevice is the interface of a node in its namespace.
+const NodeDevice = "eth0"
 
 // errNeedsNamespaces is returned by the network faults of a lab on loopback.
 var errNeedsNamespaces = errors.New("clusterlab: this needs Config.Namespaces")
@@ -59,17 +59,17 @@ func (w *network) port(node netip.Addr) string {
 func (w *network) attach(m *netns.Machine, node netip.Addr) error {
 	port := w.port(node)
 	err := runIP(nil,
-		fmt.Sprintf("link add %s type veth peer name %s netns %d", port, nodeDevice, m.TID()),
+		fmt.Sprintf("link add %s type veth peer name %s netns %d", port, NodeDevice, m.TID()),
 		"link set "+port+" addrgenmode none",
 		"link set "+port+" master "+w.bridge()+" up")
 	if err != nil {
 		return err
 	}
 	return runIP(m,
-		"link set "+nodeDevice+" addrgenmode none",
-		fmt.Sprintf("addr add %s/24 dev %s", node, nodeDevice),
-		"link set "+nodeDevice+" up",
-		"route add default dev "+nodeDevice)
+		"link set "+NodeDevice+" addrgenmode none",
+		fmt.Sprintf("addr add %s/24 dev %s", node, NodeDevice),
+		"link set "+NodeDevice+" up",
+		"route add default dev "+NodeDevice)
 }
 
 // detach removes the link of a node at once. The kernel would remove it some time after the

@@ -57,10 +57,9 @@ func (l *Lab) AddNode(cfg NodeConfig) (n *Node, err error) {
 		return nil, err
 	}
 	l.Nodes = append(l.Nodes, n)
-	https := netip.AddrPortFrom(n.Addr, n.Ports.HTTPS)
-	n.URL = "https://" + https.String()
+	n.URL = "https://" + n.HTTPS().String()
 	if l.balancer != nil {
-		l.balancer.addBackend(https)
+		l.balancer.addBackend(n.HTTPS())
 	}
 	return n, errors.Join(n.Configure(n.formatBaseConfig()), n.Configure(l.cfg.TOML), n.Configure(cfg.TOML))
 }
@@ -142,6 +141,9 @@ func (n *Node) Join(ctx context.Context, member *Node) error {
 	}
 	return n.Start(ctx)
 }
+
+// HTTPS returns the address of the node's HTTPS and media ports.
+func (n *Node) HTTPS() netip.AddrPort { return netip.AddrPortFrom(n.Addr, n.Ports.HTTPS) }
 
 // Do runs f in the node's network namespace. The sockets that f opens stay there. It must not block.
 func (n *Node) Do(f func()) { runInside(n.machine, f) }

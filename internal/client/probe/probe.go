@@ -33,6 +33,8 @@ type Config struct {
 	NoAudio, NoVideo bool
 	// VideoBitrate is in bit/s; the default is 200 000.
 	VideoBitrate int
+	// AudioInterval is the duration of an audio frame; the default is 20 ms.
+	AudioInterval time.Duration
 	// Audio and Video, if set, are Opus packets and VP8 frames that are sent in a loop instead of
 	// synthetic ones. The first video frame must be a key frame.
 	Audio, Video [][]byte
@@ -41,6 +43,7 @@ type Config struct {
 // Track identifies a remote track.
 type Track struct {
 	Participant string
+	Name        string // of the participant; unlike its ID, it stays the same after a rejoin
 	Source      wire.Source
 }
 
@@ -77,7 +80,7 @@ func Join(ctx context.Context, cfg Config) (*Participant, error) {
 		if cfg.Audio == nil {
 			cfg.Audio = [][]byte{buildFrame("\x78", 80)}
 		}
-		p.work.Go(func() { p.sendFrames(p.Local(wire.Microphone), cfg.Audio, AudioInterval) })
+		p.work.Go(func() { p.sendFrames(p.Local(wire.Microphone), cfg.Audio, cmp.Or(cfg.AudioInterval, AudioInterval)) })
 	}
 	if !cfg.NoVideo {
 		if cfg.Video == nil {
@@ -132,7 +135,12 @@ func (p *Participant) recordEvents() {
 }
 
 func (p *Participant) recordFrames(stream *client.Stream) {
-	track := Track{stream.Participant, stream.Track.Source}
+	track := Track{Participant: stream.Participant, Source: stream.Track.Source}
+	for _, other := range p.Roster() {
+		if other.ID == stream.Participant {
+			track.Name = other.Name
+		}
+	}
 	for {
 		frame, err := stream.ReadFrame(context.Background())
 		if err != nil {
