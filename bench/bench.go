@@ -10,6 +10,7 @@ import (
 	"reflect"
 
 	"github.com/sotto-edge/sotto/bench/e2ee"
+	"github.com/sotto-edge/sotto/bench/internal/faults"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
 	"github.com/sotto-edge/sotto/bench/kms"
 	"github.com/sotto-edge/sotto/bench/sfu"
@@ -27,6 +28,8 @@ type Commands struct {
 	KMS  kms.Command  `cmd:"" name:"kms" help:"Benchmark KMS sessions, key creation and key reads: throughput, latency and CPU."`
 	TURN turn.Command `cmd:"" name:"turn" help:"Benchmark the TURN relay: CPU per packet, loss, latency, memory per allocation and allocation rate."`
 	E2EE e2ee.Command `cmd:"" name:"e2ee" help:"Benchmark end-to-end encryption: bytes per frame, server CPU and memory, join time and rekey time."`
+
+	Failover faults.Command `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
 }
 
 // Names prints the names of the benches, one a line.

@@ -17,8 +17,10 @@ type Page struct {
 	Lead    string // one sentence: what was done
 	Figures []Figure
 	Tables  []Table
-	Charts  []Chart
-	Notes   []string
+	// Timelines stand between the tables and the charts.
+	Timelines []Timeline
+	Charts    []Chart
+	Notes     []string
 }
 
 // Listed are all figures, if there are more than are shown large already.
@@ -400,6 +402,7 @@ svg .value { font-size: 12px; fill: var(--ink); } .spread { stroke: var(--ink); 
 {{range .Tables}}<h2>{{.Title}}</h2><div class="scroll"><table><tr>{{range .Head}}<th>{{.}}</th>{{end}}</tr>
 {{range .Rows}}<tr>{{range .}}<td class="{{.Mark.Class}}">{{.Text}}{{with .Small}}<small>{{.}}</small>{{end}}</td>{{end}}</tr>
 {{end}}</table></div>
+{{end}}{{range .Timelines}}<section class="wide"><h2>{{.Title}}</h2><div class="legend">{{.Legend}}</div>{{.SVG}}</section>
 {{end}}<div class="charts">{{range .Charts}}<section{{if .Labels}} class="wide"{{end}}><h2>{{.Title}}</h2><div class="legend">{{with .Y}}<span>{{.}}</span>{{end}}{{.Legend}}</div>{{.SVG}}</section>
 {{end}}</div>
 {{with .Listed}}<h2>All figures</h2>
