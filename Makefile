@@ -40,15 +40,23 @@ COMPARE_SECONDS ?= 20
 COMPARE_REPORT  ?= bin/compare.html
 COMPARE_FLAGS   ?=
 
+# `make cluster`: further flags (`-port 9443 -nodes 5 -restart 1m`).
+CLUSTER_FLAGS ?=
+
 # Tests that start the appliance use the binary from `make build`.
 WITH_BINARY = SOTTO_BIN=$(CURDIR)/$(BIN)
 
-.PHONY: help run build check test acceptance deps e2e pages fuzz soak generate bench timing compare \
+.PHONY: help run cluster build check test acceptance deps e2e pages fuzz soak generate bench timing compare \
         vet lint gofumpt staticcheck errorlint misspell unit go-test race web generated cross
 
 ## run: build and serve on https://localhost:8443 (needs only Go)
 run: build
 	@exec $(BIN) serve
+
+## cluster: try three nodes and PostgreSQL on https://localhost:8443 (needs Go and PostgreSQL)
+cluster: build
+	$(GO) build -o bin/sotto-localcluster ./cmd/internal/localcluster
+	@exec bin/sotto-localcluster -sotto $(BIN) $(CLUSTER_FLAGS)
 
 ## build: build the static binary bin/sotto
 build:
