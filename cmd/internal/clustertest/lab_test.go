@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io/fs"
 	"net"
-	"net/netip"
 	"os"
 	"testing"
 	"time"
@@ -36,7 +35,7 @@ func TestLabFaults(t *testing.T) {
 		defer cancel()
 		from.Do(func() {
 			var conn net.Conn
-			if conn, err = new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(b.Addr, b.Ports.HTTPS).String()); err == nil {
+			if conn, err = new(net.Dialer).DialContext(ctx, "tcp", b.HTTPS().String()); err == nil {
 				err = conn.Close()
 			}
 		})

@@ -1,0 +1,240 @@
+// Three nodes in network namespaces behind nginx. The node that owns a meeting is killed, and the meeting continues.
+import assert from 'node:assert/strict'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { after, before, test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
+import { chromium, firefox, link, root, sameSecurityCode, until } from './lab.mjs'
+import { unless } from './suites.mjs'
+
+const scratch = mkdtempSync(join(tmpdir(), 'sotto-cluster-'))
+const rigBinary = join(scratch, 'rig')
+const small = { width: 320, height: 180 }
+const timeout = 300_000
+let cr
+let ff
+
+before(async () => {
+  execFileSync('go', ['build', '-o', rigBinary, './cmd/internal/clustertest/rig'], { cwd: root })
+}, { timeout })
+
+after(() => rmSync(scratch, { recursive: true }))
+
+const nginxConfig = ({ dir, front, cert, key, nodes }) => `
+daemon off;
+master_process off;
+pid ${dir}/nginx.pid;
+events {}
+http {
+  access_log off;
+  client_body_temp_path ${dir}; proxy_temp_path ${dir}; fastcgi_temp_path ${dir}; uwsgi_temp_path ${dir}; scgi_temp_path ${dir};
+  upstream sotto {
+    ${Object.values(nodes).map((node) => `server ${node.https} max_fails=0;`).join('\n    ')}
+  }
+  server {
+    listen ${front} ssl;
+    ssl_certificate ${cert};
+    ssl_certificate_key ${key};
+    location / {
+      proxy_pass https://sotto;
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      proxy_set_header Upgrade $http_upgrade;
+      proxy_set_header Connection $http_connection;
+      proxy_connect_timeout 1s;
+    }
+  }
+}`
+
+/**
+ * Starts the nodes, nginx and then the browsers, because Chromium aborts its requests when an interface appears. `call` sends a request
+ * to cmd/internal/clustertest/rig.
+ */
+async function startCluster(t, config = '') {
+  const rig = spawn(rigBinary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config], {
+    env: { ...process.env, SOTTO_BENCH_NAMESPACE: '1' }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
+  })
+  const exited = once(rig, 'exit')
+  const lines = createInterface({ input: rig.stdout })[Symbol.asyncIterator]()
+  const read = async () => {
+    const { value, done } = await lines.next()
+    assert.ok(!done, 'the rig has exited')
+    const { result, error } = JSON.parse(value)
+    assert.ok(!error, error)
+    return result
+  }
+  const cluster = await read()
+  cluster.call = (op, fields) => {
+    rig.stdin.write(`${JSON.stringify({ op, ...fields })}\n`)
+    return read()
+  }
+  writeFileSync(join(cluster.dir, 'nginx.conf'), nginxConfig(cluster))
+  const nginx = spawn('/usr/sbin/nginx', ['-e', join(cluster.dir, 'nginx.log'), '-c', join(cluster.dir, 'nginx.conf')], { stdio: 'ignore' })
+  t.after(async () => {
+    for (const [name, { log }] of cluster.passed ? [] : Object.entries(cluster.nodes)) console.log(`log of ${name}:\n${readFileSync(log, 'utf8').slice(-6000)}`)
+    await Promise.all([cr?.close(), ff?.close()])
+    ;[cr, ff] = []
+    nginx.kill('SIGKILL')
+    rig.stdin.end()
+    await exited
+  })
+  const { hostname, port } = new URL(cluster.url)
+  await until('nginx listens', async () => {
+    const socket = connect(Number(port), hostname)
+    await once(socket, 'connect')
+    return socket.destroy()
+  })
+  ;[cr, ff] = await Promise.all([chromium(), firefox()])
+  return cluster
+}
+
+/** Returns Opus packets of a tone and VP8 frames of a moving pattern, in base64. */
+function encodeMedia(tone) {
+  const encode = (...args) => execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', ...args, '-'])
+  const ivf = encode('testsrc=size=160x90:rate=30:duration=4', '-pix_fmt', 'yuv420p', '-c:v', 'libvpx', '-deadline', 'realtime', '-auto-alt-ref', '0', '-b:v', '80k', '-f', 'ivf')
+  const video = []
+  for (let at = 32; at < ivf.length; at += 12 + ivf.readUInt32LE(at)) video.push(ivf.toString('base64', at + 12, at + 12 + ivf.readUInt32LE(at)))
+  const ogg = encode(`sine=${tone}:d=2`, '-c:a', 'libopus', '-b:a', '32k', '-page_duration', '1', '-f', 'ogg') // one packet per page
+  const pages = []
+  for (let at = 0; at < ogg.length;) {
+    const body = at + 27 + ogg[at + 26]
+    at = body + ogg.subarray(at + 27, body).reduce((sum, size) => sum + size, 0)
+    pages.push(ogg.toString('base64', body, at))
+  }
+  return { video, audio: pages.slice(2) } // without the two headers (RFC 7845 §3)
+}
+
+/** Joins a Go client, which has the methods of a Person that these tests use. */
+async function joinGoClient(cluster, room, name, tone) {
+  await cluster.call('join', { room, name, ...encodeMedia(tone) })
+  const state = () => cluster.call('state', { name })
+  return {
+    name, tone, state,
+    encryption: async () => (await state()).encryption,
+    say: (text) => cluster.call('chat', { name, text }),
+    async seesAndHears(others) {
+      const before = (await state()).frames
+      for (const track of others.flatMap((o) => [`${o.name} camera`, `${o.name} microphone`])) {
+        await until(`${name} decrypts ${track}`, async () => (await state()).frames[track] > (before[track] ?? 0) + 10)
+      }
+    },
+  }
+}
+
+async function joinBrowser(browser, cluster, room, name, tone) {
+  const person = await browser.person(name, link(cluster, room, name), { tone, hue: tone % 360, ...small })
+  await until(`${name} is connected`, async () => (await person.state()).media === 'connected')
+  return Object.assign(person, { say: (text) => person.do((line) => window.sotto.chat(line), text) })
+}
+
+const checkMedia = (people) => Promise.all(people.map((p) => p.seesAndHears(people.filter((other) => other !== p))))
+
+/** The type of the local candidate and the address of the remote one, of a browser's selected pair. */
+const selectedPair = (person) => person.do(async () => {
+  const stats = await window.sotto.pc.getStats()
+  const all = [...stats.values()]
+  const pair = stats.get(all.find((s) => s.type === 'transport')?.selectedCandidatePairId) ?? all.find((s) => s.type === 'candidate-pair' && s.selected)
+  return pair && { type: stats.get(pair.localCandidateId).candidateType, remote: stats.get(pair.remoteCandidateId).address }
+})
+
+const findOwner = (cluster, room) => until('the meeting has an owner', () => cluster.call('owner', { room }))
+
+/** Lets everyone send numbered chat messages, four per second, from before an action until after it. Returns what each has sent. */
+async function chatDuring(people, prefix, action) {
+  let over = false
+  const sent = people.map(() => [])
+  const senders = Promise.all(people.map(async (p, i) => {
+    for (let last = false; !last;) {
+      last = over
+      const text = `${prefix} ${sent[i].length}`
+      await Promise.all([p.say(text), pause(250)])
+      sent[i].push(`${p.name}: ${text}`)
+    }
+  }))
+  const acted = until('everyone chats', () => sent.every((lines) => lines.length >= 2)).then(action).finally(() => { over = true })
+  await Promise.all([senders, acted])
+  return sent
+}
+
+/** Kills the owner and checks that nobody renegotiates, rejoins, loses a chat message or changes keys. Returns the killed node. */
+async function killOwner(cluster, room, people, round) {
+  const node = await findOwner(cluster, room)
+  await cluster.call('protected', { node })
+  const describe = () => Promise.all(people.map(async (p) => {
+    const { me, offers } = await p.state()
+    const { mode, code, alarms } = await p.encryption()
+    return { name: p.name, me, offers, mode, code, alarms }
+  }))
+  const before = await describe()
+  const sent = await chatDuring(people, round, async () => {
+    await cluster.call('kill', { node })
+    const { address } = cluster.nodes[await findOwner(cluster, room)]
+    for (const p of people.filter((x) => x.page)) await until(`${p.name} uses ${address}`, async () => (await selectedPair(p))?.remote === address)
+    await checkMedia(people)
+  })
+  const chats = await until('everyone has every chat message', async () => {
+    const all = await Promise.all(people.map(async (p) => (await p.state()).chat.filter((line) => line.includes(round))))
+    return all.every((chat) => chat.length >= sent.flat().length) && all
+  })
+  for (const chat of chats) {
+    assert.deepEqual(chat, chats[0], 'all have the same order')
+    assert.deepEqual(people.map((p) => chat.filter((line) => line.startsWith(`${p.name}:`))), sent)
+  }
+  assert.deepEqual(await describe(), before)
+  return node
+}
+
+test('an encrypted meeting of Chromium, Firefox and a Go client survives two killed owners', { timeout }, async (t) => {
+  const cluster = await startCluster(t)
+  const room = await cluster.call('open')
+  const people = await Promise.all([
+    joinBrowser(cr, cluster, room, 'Ann', 523), joinBrowser(ff, cluster, room, 'Ben', 784), joinGoClient(cluster, room, 'Bot', 1175),
+  ])
+  const code = await sameSecurityCode(people)
+  await checkMedia(people)
+
+  const first = await killOwner(cluster, room, people, 'first')
+  await cluster.call('start', { node: first })
+  const second = await killOwner(cluster, room, people, 'second')
+  assert.notEqual(second, first)
+  assert.equal(await sameSecurityCode(people), code)
+  assert.equal((await people[2].state()).plaintext, 0)
+
+  // The third owner still orders the group's commits.
+  await cluster.call('leave', { name: 'Bot' })
+  assert.notEqual(await sameSecurityCode(people.slice(0, 2)), code)
+  cluster.passed = true
+})
+
+// The firewall of each node drops UDP from the clients to the media port.
+for (const [transport, config, type] of [
+  ['TURN', 'turn = {enabled = true, shared_ports = false}\nmedia.tcp = false', /^relay$/],
+  ['ICE-TCP', '', /^(host|prflx)$/],
+]) {
+  test(`browsers that use ${transport} recover from a killed owner`, { skip: unless('cluster'), timeout }, async (t) => {
+    const cluster = await startCluster(t, config)
+    const clients = new URL(cluster.url).hostname
+    for (const node of Object.keys(cluster.nodes)) await cluster.call('filter', { node, text: `-A INPUT -p udp -s ${clients} --dport 8443 -j DROP` })
+    const room = await cluster.call('open')
+    const people = await Promise.all([joinBrowser(cr, cluster, room, 'Ann', 523), joinBrowser(ff, cluster, room, 'Ben', 784)])
+    await checkMedia(people)
+    const identities = () => Promise.all(people.map(async (p) => (await p.state()).me))
+    const before = await identities()
+    const node = await findOwner(cluster, room)
+    await cluster.call('protected', { node })
+    await cluster.call('kill', { node })
+    const { address } = cluster.nodes[await findOwner(cluster, room)]
+    for (const p of people) {
+      await until(`${p.name} uses ${address}`, async () => (await selectedPair(p))?.remote === address)
+      assert.match((await selectedPair(p)).type, type)
+    }
+    await checkMedia(people)
+    assert.deepEqual(await identities(), before, 'the sessions continue')
+    cluster.passed = true
+  })
+}
