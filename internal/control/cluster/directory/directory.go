@@ -319,7 +319,7 @@ func (d *Directory) readOwner(tx *store.Tx, room string) (node.ID, error) {
 		return "", ErrNoMeeting
 	case r.recent() && (r.node != d.self || !r.started) && !d.table.endedRecently(room, r.instance):
 		return r.node, nil // its announcement is yet to come
-	case r.started && !d.liveness.settled(d.table.connected):
+	case r.started && !(d.liveness.settled(d.table.connected) && d.connectedToAll()):
 		return "", errPending // a node that has yet to connect may have taken the meeting over
 	}
 	return "", ErrNoMeeting
