@@ -66,7 +66,8 @@ type conference struct {
 
 	cast
 
-	data *data.Room
+	data   *data.Room
+	bridge *Bridge // nil unless the conference is cascaded
 
 	passThrough bool // see passthrough.go
 
@@ -217,6 +218,7 @@ func (c *conference) close() {
 	for _, e := range c.endpoints {
 		e.close()
 	}
+	c.bridge.close()
 }
 
 // unpublished frees the slots that showed p and lets those who wait have them.

@@ -431,7 +431,7 @@ func (n *Node) enter(ctx context.Context, id string, wanted bool) (*conference, 
 
 // leave gives the conference's lock back, and ends the conference if nobody is left in it.
 func (c *conference) leave() {
-	if len(c.endpoints) == 0 && !c.over {
+	if len(c.endpoints) == 0 && c.bridge == nil && !c.over {
 		c.stopRecording(record.Emptied)
 		c.over = true
 		c.node.mu.Lock()

@@ -153,6 +153,7 @@ func (c *conference) stopRecording(why record.Reason) {
 		}
 		return nil
 	})
+	c.bridge.untap()
 	r.Finish(why)
 	state := recordingState(r, c.recordedBy, false)
 	state.Reason = string(why)

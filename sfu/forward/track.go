@@ -116,6 +116,9 @@ func (p *Peer) NewTrack(cfg TrackConfig) *Track {
 // be called from any goroutine.
 func (t *Track) Codec() rtp.Codec { return rtp.Codec(t.known.Load()) }
 
+// Formats returns the codecs and RIDs of the TrackConfig. It may be called from any goroutine.
+func (t *Track) Formats() (codecs []CodecMap, rids []string) { return t.up.codecs, t.up.rids }
+
 func (t *Track) setCodec(c rtp.Codec) {
 	if c == rtp.RED {
 		c = rtp.Opus // with something around it, which receivers need not know
@@ -170,6 +173,7 @@ func (t *Track) SetMuted(muted bool, now int64) {
 		return
 	}
 	t.muted = muted
+	t.updatePull()
 	if muted {
 		for _, l := range t.layers {
 			l.drop()

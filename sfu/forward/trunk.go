@@ -102,6 +102,16 @@ func (x *Trunks) sourceOf(node string) *source {
 	return x.sources[node]
 }
 
+// HasTracksOf reports whether any Pull has node as its source.
+func (x *Trunks) HasTracksOf(node string) bool {
+	for _, p := range x.pulls {
+		if p.source != nil && p.source == x.sources[node] {
+			return true
+		}
+	}
+	return false
+}
+
 // Unanswered returns for how many nanoseconds node has left current pulls unanswered.
 func (x *Trunks) Unanswered(node string, now int64) int64 {
 	s := x.sources[node]

@@ -1,0 +1,132 @@
+package sfu
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/sfu/trunk"
+)
+
+// Cascade connects a Node to the other nodes of a cluster, so that a meeting can have endpoints on
+// several of them (docs/design/cascade.md). It holds the keys of the trunks, and opens the [Bridge]
+// of a conference. The control connections between nodes are the caller's.
+type Cascade struct {
+	node *Node
+	name string
+}
+
+// NewCascade lets a node exchange tracks with others, to which it is known by name. Call it once
+// per Node: a second call would reset the trunks.
+func NewCascade(n *Node, name string) *Cascade {
+	for _, s := range n.shards {
+		s.finish(func(int64) { s.router.Trunks().Enable(s.index, s.sock, s.out) })
+	}
+	return &Cascade{node: n, name: name}
+}
+
+// AddKey accepts trunk datagrams with a key, which must never be added again. If node is not empty,
+// that node's tracks are pulled with this key from its media port at addr.
+func (x *Cascade) AddKey(k trunk.Key, node string, addr netip.AddrPort) error {
+	for _, s := range x.node.shards {
+		if err := s.call(func(int64) error {
+			if !s.router.Trunks().AddKey(k, node, addr) {
+				return errors.New("sfu: add trunk key: the key ID is in use")
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// RemoveKey is the reverse of AddKey.
+func (x *Cascade) RemoveKey(id uint32) {
+	for _, s := range x.node.shards {
+		s.post(func(int64) { s.router.Trunks().RemoveKey(id) })
+	}
+}
+
+// TrunkState reports whether any conference has a track of the given node, and for how long that
+// node has left requests for tracks unanswered.
+func (x *Cascade) TrunkState(node string) (needed bool, unanswered time.Duration) {
+	for _, s := range x.node.shards {
+		s.finish(func(now int64) {
+			trunks := s.router.Trunks()
+			needed = needed || trunks.HasTracksOf(node)
+			unanswered = max(unanswered, time.Duration(trunks.Unanswered(node, now)))
+		})
+	}
+	return needed, unanswered
+}
+
+// Stats returns the trunk metrics of all shards together.
+func (x *Cascade) Stats(ctx context.Context) (trunk.Stats, error) {
+	var st trunk.Stats
+	for _, s := range x.node.shards {
+		if err := s.do(ctx, func(int64) error {
+			add(&st, s.router.Trunks().Stats())
+			return nil
+		}); err != nil {
+			return st, err
+		}
+	}
+	return st, nil
+}
+
+// CountEndpoints returns the number of a conference's endpoints on this node.
+func (x *Cascade) CountEndpoints(ctx context.Context, conference string) int {
+	c, err := x.node.enter(ctx, conference, false)
+	if err != nil {
+		return 0
+	}
+	defer c.leave()
+	return len(c.endpoints)
+}
+
+// OpenBridge gives a conference a Bridge, and creates the conference if necessary. It returns
+// ErrConflict if the conference already has one, or is a pass-through conference.
+func (x *Cascade) OpenBridge(ctx context.Context, conference string) (*Bridge, error) {
+	c, err := x.node.enter(ctx, conference, true)
+	if err != nil {
+		return nil, err
+	}
+	defer c.leave()
+	switch {
+	case c.away:
+		return nil, ErrAway
+	case c.bridge != nil || c.passThrough:
+		return nil, ErrConflict
+	}
+	c.bridge = newBridge(c, random64(), 1)
+	c.bridge.self = x.name
+	return c.bridge, nil
+}
+
+// ResumeBridge returns the Bridge that a conference had on its previous node, with the next epoch,
+// and starts pulling its remote tracks. Call it after Standby.Activate. It returns ErrNotFound if
+// the conference was not cascaded.
+func (x *Cascade) ResumeBridge(ctx context.Context, conference string) (*Bridge, error) {
+	c, err := x.node.enter(ctx, conference, false)
+	if err != nil {
+		return nil, err
+	}
+	defer c.leave()
+	b := c.bridge
+	switch {
+	case c.away:
+		return nil, ErrAway
+	case b == nil:
+		return nil, ErrNotFound
+	case b.self != "":
+		return nil, ErrConflict
+	}
+	b.self, b.encoded = x.name, nil
+	b.epoch++
+	for _, r := range b.remotes {
+		r.updateSources()
+	}
+	return b, nil
+}

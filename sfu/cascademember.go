@@ -1,0 +1,110 @@
+package sfu
+
+import (
+	"slices"
+
+	"github.com/sotto-edge/sotto/sfu/forward"
+)
+
+// remoteMember is a participant whose endpoint is on another node. The conference's lock guards it.
+type remoteMember struct {
+	Member
+	// proxy owns the publications, and stands for the participant in its breakout group and in
+	// speaker detection. It has no session or slots, and is not among the conference's endpoints.
+	proxy     *endpoint
+	pulls     map[TrackID]*forward.Pull // of the answered publications; they belong to the proxy's shard
+	lastOffer int
+}
+
+// update applies a validated description.
+func (r *remoteMember) update(m Member) {
+	r.Member = m
+	e, c := r.proxy, r.proxy.conf
+	for _, p := range slices.Clone(e.own) {
+		if !slices.ContainsFunc(m.Tracks, func(t MemberTrack) bool { return t.ID == p.id }) {
+			e.own = slices.DeleteFunc(e.own, func(o *publication) bool { return o == p })
+			delete(c.publications, p.id)
+			c.unpublished(p)
+			r.closePull(p.id)
+		}
+	}
+	if e.circle.name != m.Circle {
+		r.moveToCircle(m.Circle)
+	}
+	for _, t := range m.Tracks {
+		p := e.ownTrack(t.ID)
+		if p == nil {
+			p = &publication{id: t.ID, owner: e, source: t.Source, encrypted: t.Encrypted, muted: t.Muted}
+			e.own = append(e.own, p)
+			c.publications[p.id] = p
+		}
+		if p.muted != t.Muted {
+			_ = p.mute(t.Muted) // fails only when the node is closed
+			if p.source == Camera {
+				c.rearrange(e.circle, Video, 0)
+			}
+		}
+		if p.media == nil && len(t.Codecs) > 0 {
+			r.openPull(p, &t)
+		}
+	}
+}
+
+// moveToCircle ends all subscriptions to the participant's tracks and changes its breakout group.
+func (r *remoteMember) moveToCircle(name string) {
+	e, c := r.proxy, r.proxy.conf
+	var subscribers []*endpoint
+	for _, o := range c.endpoints {
+		if slices.ContainsFunc(e.own, o.wantsTrack) {
+			subscribers = append(subscribers, o)
+		}
+		for _, p := range e.own {
+			if o.wantsTrack(p) {
+				o.unwant(p)
+			}
+		}
+	}
+	c.exeunt(e)
+	c.seat(e, name)
+	c.settle(nil, subscribers...)
+}
+
+// openPull gives a publication its track, once the publisher has answered.
+func (r *remoteMember) openPull(p *publication, t *MemberTrack) {
+	e, c := r.proxy, r.proxy.conf
+	cfg := forward.TrackConfig{Kind: p.source.Kind(), Codecs: t.Codecs, RIDs: t.RIDs, Muted: p.muted, User: p}
+	if p.levels = t.Levels; p.source == Microphone && p.levels {
+		cfg.Speaker, cfg.SpeakerID = newEar(e.shard, c), e.speakerID
+	}
+	var pull *forward.Pull
+	e.shard.finish(func(int64) { pull = e.shard.router.Trunks().NewPull(random64(), cfg) })
+	if pull == nil {
+		return // the node is closed
+	}
+	r.pulls[p.id], p.media = pull, pull.Track()
+	c.tap(p)
+	c.published(p)
+}
+
+// updateSources tells the pulls where the tracks are.
+func (r *remoteMember) updateSources() {
+	node, shard := r.Node, uint16(r.Shard)
+	for id, pull := range r.pulls {
+		name := trunkName(id, r.Circle)
+		r.proxy.shard.post(func(int64) { pull.SetSource(node, shard, name) })
+	}
+}
+
+func (r *remoteMember) closePull(id TrackID) {
+	if pull := r.pulls[id]; pull != nil {
+		delete(r.pulls, id)
+		r.proxy.shard.post(pull.Close)
+	}
+}
+
+func (r *remoteMember) close() {
+	r.proxy.conf.remove(r.proxy)
+	for id := range r.pulls {
+		r.closePull(id)
+	}
+}
