@@ -160,7 +160,10 @@ type meeting struct {
 // openMeeting creates a room through the load balancer. It has no owner until the first join.
 func openMeeting(t testing.TB, lab *clusterlab.Lab) *meeting {
 	t.Helper()
-	opened := must(client.OpenMeeting(bounded(t), lab.URL, lab.TLS, must(lab.OwnerToken())(t)))(t)
+	return newMeeting(t, lab, must(client.OpenMeeting(bounded(t), lab.URL, lab.TLS, must(lab.OwnerToken())(t)))(t))
+}
+
+func newMeeting(t testing.TB, lab *clusterlab.Lab, opened wire.Meeting) *meeting {
 	return &meeting{Meeting: opened, t: t, lab: lab, tracks: map[*probe.Participant]int{}}
 }
 
