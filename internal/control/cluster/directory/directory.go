@@ -251,7 +251,7 @@ func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func(
 		switch {
 		case errors.Is(err, ErrNoMeeting):
 			owner, err = fromDatabase()
-			if err != nil && !errors.Is(err, errPending) && d.HasMeeting(room) { // announced meanwhile
+			if err != nil && d.HasMeeting(room) { // announced meanwhile
 				continue
 			}
 		case owner == d.self && !d.cfg.Meetings.Running(room):
@@ -285,6 +285,8 @@ func (d *Directory) assign(ctx context.Context, room string, choose func() (node
 		switch {
 		case !errors.Is(err, ErrNoMeeting):
 			return err
+		case d.HasMeeting(room):
+			return errPending
 		case d.Isolated():
 			return ErrIsolated
 		}
