@@ -199,8 +199,9 @@ type Node struct {
 	helpers   sync.WaitGroup // deliver, listen and carry
 }
 
-// NewNode opens the media port and starts forwarding. The caller closes the Node.
-func NewNode(cfg Config, log *slog.Logger) (*Node, error) {
+// NewNodeOn is NewNode on a group of sockets that the caller has opened, with one shard for each.
+// The Node closes them, also if it fails to start.
+func NewNodeOn(group []*udp.Socket, cfg Config, log *slog.Logger) (*Node, error) {
 	cfg.defaults()
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -210,7 +211,7 @@ func NewNode(cfg Config, log *slog.Logger) (*Node, error) {
 	n.places.init()
 	n.mail.init()
 	n.notices.init()
-	if err := n.start(); err != nil {
+	if err := n.start(group); err != nil {
 		n.abandon()
 		return nil, err
 	}
@@ -218,8 +219,8 @@ func NewNode(cfg Config, log *slog.Logger) (*Node, error) {
 }
 
 // start opens the port and makes the shards, and only then starts what runs.
-func (n *Node) start() error {
-	if err := n.listenUDP(); err != nil {
+func (n *Node) start(group []*udp.Socket) error {
+	if err := n.listenUDP(group); err != nil {
 		return fmt.Errorf("sfu: open media port: %w", err)
 	}
 	n.loads, n.sampled = make([]load, len(n.shards)), make([]int64, len(n.shards))
@@ -259,7 +260,7 @@ func (n *Node) start() error {
 	fp := n.shards[0].dtls.Fingerprint()
 	n.fingerprint = Fingerprint{Algorithm: fp.Algorithm(), Value: fp.Value()}
 	if len(n.shards) > 1 {
-		var group []*udp.Socket
+		group = nil
 		for _, s := range n.shards {
 			group = append(group, s.sock)
 		}
@@ -288,22 +289,6 @@ const (
 	linkRoom = 1024
 	minLink  = 64
 )
-
-// listenUDP opens a socket for each shard, all on the one port. Where the system does not spread what comes over several, there is
-// one shard.
-func (n *Node) listenUDP() error {
-	group, err := udp.ListenGroup(udp.Config{
-		Listen: n.cfg.Listen, ReceiveBuffer: n.cfg.ReceiveBuffer, SendBuffer: n.cfg.SendBuffer, NoGSO: n.cfg.NoGSO, NoGRO: n.cfg.NoGRO,
-	}, n.cfg.Shards)
-	if err != nil {
-		return err
-	}
-	n.cfg.Shards = len(group)
-	for i, sock := range group {
-		n.shards = append(n.shards, &shard{node: n, index: i, sock: sock})
-	}
-	return nil
-}
 
 // abandon closes what a failed start has opened; nothing runs yet.
 func (n *Node) abandon() {

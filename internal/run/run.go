@@ -28,6 +28,7 @@ type Group struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
+	held   <-chan struct{} // if not nil, goroutines start once it is closed
 
 	mu      sync.Mutex
 	err     error
@@ -41,6 +42,27 @@ func NewGroup(ctx context.Context) *Group {
 	return &Group{ctx: ctx, cancel: cancel, running: map[string]int{}}
 }
 
+// NewHeldGroup returns a group whose goroutines start only once release is closed. If the group
+// stops first, they never do.
+func NewHeldGroup(ctx context.Context, release <-chan struct{}) *Group {
+	g := NewGroup(ctx)
+	g.held = release
+	return g
+}
+
+// awaitRelease reports whether the group's goroutines may start.
+func (g *Group) awaitRelease() bool {
+	if g.held == nil {
+		return true
+	}
+	select {
+	case <-g.held:
+		return true
+	case <-g.ctx.Done():
+		return false
+	}
+}
+
 // Context ends when the group is stopping.
 func (g *Group) Context() context.Context { return g.ctx }
 
@@ -52,7 +74,10 @@ func (g *Group) Go(name string, f func(context.Context) error) {
 	g.running[name]++
 	g.mu.Unlock()
 	g.done.Go(func() {
-		err := f(g.ctx)
+		var err error
+		if g.awaitRelease() {
+			err = f(g.ctx)
+		}
 		if err != nil && g.ctx.Err() != nil && errors.Is(err, g.ctx.Err()) {
 			err = nil
 		}

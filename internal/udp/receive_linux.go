@@ -107,7 +107,7 @@ func wallClock() int64 {
 }
 
 func (s *Socket) receive(r *receiver, dst []Datagram) int {
-	if r.next == r.got && (len(dst) == 0 || !s.receiveMessages(r, len(dst))) {
+	if r.next == r.got && (len(dst) == 0 || s.paused.Load() || !s.receiveMessages(r, len(dst))) {
 		return 0
 	}
 	now := int64(0)

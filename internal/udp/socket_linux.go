@@ -27,6 +27,7 @@ type Socket struct {
 	// Shared with other goroutines.
 	counters counters
 	gso      atomic.Bool
+	paused   atomic.Bool
 	awake    atomic.Bool  // a wake-up is in the eventfd
 	wakeMu   sync.Mutex   // keeps the eventfd open while Wake writes to it
 	postMu   sync.RWMutex // keeps the socket open while Post writes to it
@@ -116,6 +117,11 @@ func (s *Socket) setAside(cfg Config) error {
 		return err
 	}
 	s.aside = fd
+	return setUpAside(s, cfg)
+}
+
+func setUpAside(s *Socket, cfg Config) error {
+	fd := s.aside
 	if err := unix.EpollCtl(s.wait.epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Fd: int32(fd)}); err != nil {
 		return &listenError{"set up polling for", cfg.Listen, err}
 	}

@@ -25,6 +25,7 @@ type waiter struct {
 	got    int
 	armed  bool // the timer is set
 	heeds  bool // what is aside, too
+	paused bool // Socket.paused, as the epoll instance knows it
 }
 
 // wakeCount is what Wake adds to the eventfd: any number but zero, so that the byte order
@@ -106,24 +107,23 @@ func (s *Socket) Heed(on bool) {
 	if on == w.heeds || s.aside < 0 {
 		return
 	}
-	e := unix.EpollEvent{Fd: int32(s.aside)}
-	if on {
-		e.Events = unix.EPOLLIN
-	}
-	_, _, _ = unix.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(w.epoll), unix.EPOLL_CTL_MOD, uintptr(s.aside), uintptr(unsafe.Pointer(&e)), 0, 0)
+	w.watch(s.aside, on && !w.paused)
 	w.heeds = on
 }
 
 // Wait sleeps until there is something to receive, but for what is aside (see Heed), somebody calls Wake, or the timeout has passed; a
 // negative timeout never passes. It tells whether a Receive is worthwhile, and after a wake-up alone it is not.
 func (s *Socket) Wait(timeout time.Duration) (ready bool) {
-	if s.rx.next < s.rx.got || s.rx.full || s.wait.heeds && (s.late.next < s.late.got || s.late.full) {
+	w := &s.wait
+	if w.followPause(s); w.paused {
+		s.rx.full, s.late.full = false, false
+	}
+	if s.rx.next < s.rx.got || s.rx.full || w.heeds && (s.late.next < s.late.got || s.late.full) {
 		// Something is known to be there, or likely: asking the kernel costs as much as
 		// trying. A wake-up is not lost by this, only found at the next sleep; who is
 		// woken looks at its work after every Wait.
 		return true
 	}
-	w := &s.wait
 	if timeout != 0 {
 		w.set(timeout)
 		s.counters.waitCalls.Add(1)

@@ -122,6 +122,10 @@ func (r *Recorder) survey() error {
 		if err != nil || m.State != StateRecording {
 			continue // not ours, or complete
 		}
+		unlock, busy := lockDirectory(path)
+		if unlock(); busy {
+			continue
+		}
 		m.State, m.Reason = StateInterrupted, Crash
 		m.EndedAt = &m.UpdatedAt
 		if err := writeManifest(path, &m); err != nil {
@@ -168,7 +172,11 @@ func (r *Recorder) Start(o Options) (*Recording, error) {
 	}
 	r.active[rec] = struct{}{}
 	r.wg.Add(1)
-	go rec.run()
+	unlock, _ := lockDirectory(rec.dir)
+	go func() {
+		defer unlock()
+		rec.run()
+	}()
 	rec.log.Info("record: started", slog.String("by", o.By))
 	return rec, nil
 }

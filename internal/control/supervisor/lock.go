@@ -42,6 +42,22 @@ type DirLock struct {
 	file *os.File
 }
 
+// InheritLock takes the lock that a predecessor shares with this process. The directory stays locked
+// until both have released it.
+func InheritLock(dir string, file *os.File) (*DirLock, error) {
+	held, err := file.Stat()
+	if err != nil {
+		return nil, fmt.Errorf("data directory: %w", err)
+	}
+	if named, err := os.Stat(filepath.Join(dir, "lock")); err != nil || !os.SameFile(held, named) {
+		return nil, fmt.Errorf("%s is not the data directory of the running server; changing it needs a restart", dir)
+	}
+	return &DirLock{dir: dir, file: file}, nil
+}
+
+// Descriptor returns the lock's file descriptor, for a successor.
+func (l *DirLock) Descriptor() int { return int(l.file.Fd()) }
+
 // Lock creates a data directory if necessary and locks it. Two processes that shared one would
 // overwrite each other's keys.
 func Lock(dir string) (*DirLock, error) {
@@ -89,3 +105,6 @@ func (l *DirLock) Release() error {
 	}
 	return errors.Join(err, l.file.Close())
 }
+
+// Leave gives up this process's share of the lock. node.json stays, for the process that serves on.
+func (l *DirLock) Leave() error { return l.file.Close() }
