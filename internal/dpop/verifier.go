@@ -23,8 +23,17 @@ type Config struct {
 	// NonceOnly takes no proof without a nonce of this Verifier: for who has others beside him that look at the same requests, and do not
 	// know what he has seen.
 	NonceOnly bool
+	// Shared, if set, detects replay across processes. Only proofs without a nonce need it, because
+	// a nonce is valid in one process only. If it fails, the client is asked for a nonce.
+	Shared ReplayCache
 	// Now is the clock. [time.Now]
 	Now func() time.Time
+}
+
+// ReplayCache remembers the proofs that any of several processes has accepted.
+type ReplayCache interface {
+	// Add records a proof until it expires, and reports whether it is new.
+	Add(proof [16]byte, expires time.Time) (bool, error)
 }
 
 // Verifier checks proofs. All methods may be called from any goroutine.
@@ -81,7 +90,7 @@ func (v *Verifier) Verify(proof string, r Request) (token.ProofKey, error) {
 	if err != nil {
 		return token.ProofKey{}, err
 	}
-	return key, v.first(key, c.ID, "")
+	return key, v.checkReplay(key, c, "")
 }
 
 // VerifyFor wants the proof to be by the key that the token of the request names; of is what that token says. A proof by another key is not
@@ -94,7 +103,25 @@ func (v *Verifier) VerifyFor(of token.Claims, proof string, r Request) error {
 	case key.Thumbprint() != of.Proof:
 		return ErrKey
 	}
-	return v.first(key, c.ID, of.Subject)
+	return v.checkReplay(key, c, of.Subject)
+}
+
+// checkReplay records a proof locally first, so that an account's quota also limits its writes to
+// the shared cache.
+func (v *Verifier) checkReplay(key token.ProofKey, c claims, account string) error {
+	sum := sha256.Sum256([]byte(key.Thumbprint() + c.ID))
+	mark := [16]byte(sum[:16])
+	if err := v.first(mark, account); err != nil || v.cfg.Shared == nil || c.Nonce != "" {
+		return err
+	}
+	// The second window allows for a process whose clock is behind.
+	switch added, err := v.cfg.Shared.Add(mark, time.Unix(c.Issued, 0).Add(2*v.cfg.Window)); {
+	case err != nil:
+		return ErrNonce
+	case !added:
+		return ErrReplayed
+	}
+	return nil
 }
 
 // check looks at everything but whether the proof was seen before.
@@ -127,9 +154,7 @@ func (v *Verifier) fresh(c claims) bool {
 }
 
 // first says whether a proof is seen for the first time. account is whose share of the memory it takes; empty: nobody's.
-func (v *Verifier) first(key token.ProofKey, id, account string) error {
-	sum := sha256.Sum256([]byte(key.Thumbprint() + id))
-	mark := [16]byte(sum[:16])
+func (v *Verifier) first(mark [16]byte, account string) error {
 	// Longer than any proof is fresh: one made a window ahead of us lasts two of them.
 	length := max(2*v.cfg.Window, v.cfg.Nonce)
 	v.mu.Lock()

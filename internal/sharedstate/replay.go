@@ -1,0 +1,52 @@
+package sharedstate
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// replayPause follows a failed write, so that requests do not wait during an outage.
+const replayPause = 5 * time.Second
+
+var errPaused = errors.New("sharedstate: the database failed recently")
+
+// ReplayCache implements dpop.ReplayCache in a database.
+type ReplayCache struct {
+	db      *store.Store
+	timeout time.Duration
+
+	mu          sync.Mutex
+	pausedUntil time.Time
+}
+
+// NewReplayCache returns a cache in db, which needs a Purger. The timeout bounds each write.
+func NewReplayCache(db *store.Store, timeout time.Duration) *ReplayCache {
+	return &ReplayCache{db: db, timeout: timeout}
+}
+
+// Add records a proof and reports whether it is new. It fails quickly if the database is unavailable.
+func (c *ReplayCache) Add(proof [16]byte, expires time.Time) (added bool, err error) {
+	c.mu.Lock()
+	paused := time.Now().Before(c.pausedUntil)
+	c.mu.Unlock()
+	if paused {
+		return false, errPaused
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
+	defer cancel()
+	err = c.db.Update(ctx, func(tx *store.Tx) (err error) {
+		added, err = Add(tx, "proof/"+hex.EncodeToString(proof[:]), true, expires)
+		return err
+	})
+	if err != nil {
+		c.mu.Lock()
+		c.pausedUntil = time.Now().Add(replayPause)
+		c.mu.Unlock()
+	}
+	return added, err
+}
