@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -63,7 +64,7 @@ type rig struct {
 
 func start(t *testing.T, database string) *rig {
 	t.Helper()
-	r := &rig{T: t, store: storetest.Open(t, database, identity.Domain), clock: &clock{}, seed: token.NewSeed(), password: quick}
+	r := &rig{T: t, store: storetest.Open(t, database, identity.Domain, sharedstate.Domain), clock: &clock{}, seed: token.NewSeed(), password: quick}
 	r.open()
 	return r
 }

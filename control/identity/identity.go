@@ -58,8 +58,9 @@ type Config struct {
 	Name string
 	// Store has Domain. The service does not close it.
 	Store *store.Store
-	// Shared says that other nodes serve the same store. Then a proof has to have a nonce of this one, or it could be shown to each, and their
-	// news is looked for.
+	// Shared says that other instances serve the same store, which must also have sharedstate.Domain.
+	// Proofs then need a nonce of this instance, lockouts are kept in the store, and the revocations
+	// of other instances are polled.
 	Shared bool
 	// Seed is what keys are derived from: who has it can be anybody.
 	Seed token.Seed
@@ -81,7 +82,7 @@ type Service struct {
 	codes     codes
 	methods   map[string]method
 	passwords hashers
-	tries     *tries
+	lockouts  lockouts
 	refusals  *ratelimit.AuditLimiter
 	news      run.Bell // rings when devices were signed out, or what is published has changed
 	handler   http.Handler
@@ -106,7 +107,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, codes: newCodes(cfg.Seed.Derive("identity codes")),
-		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), tries: newTries(cfg.Now), refusals: ratelimit.NewAuditLimiter(cfg.Now),
+		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), lockouts: newLockouts(cfg), refusals: ratelimit.NewAuditLimiter(cfg.Now),
 	}
 	s.strangers = s.proofs.Apart()
 	s.passwords = newHashers(cfg.Password)

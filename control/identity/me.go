@@ -45,9 +45,12 @@ func (s *Service) changePassword(ctx context.Context, c *caller, has, wants stri
 		return s.answer(ctx, err)
 	}
 	wrong := problem.Coded(http.StatusForbidden, wire.CodePassword, "the current password is wrong", "")
-	if !s.tries.settle("change "+c.account.id, proved) {
+	switch allowed, err := s.lockouts.record(ctx, "change "+c.account.id, proved); {
+	case err != nil:
+		return s.answer(ctx, err)
+	case !allowed:
 		return s.answer(ctx, refuse(e, CauseLocked, wrong))
-	} else if !proved {
+	case !proved:
 		return s.answer(ctx, refuse(e, CausePassword, wrong))
 	}
 	hash, err := s.choose(ctx, s.passwords.familiar, wants, c.account.email, c.account.name)

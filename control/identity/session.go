@@ -71,8 +71,10 @@ func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn
 	} else if err != nil {
 		return nil, s.answer(ctx, err)
 	}
-	switch {
-	case !s.tries.settle(who, proved):
+	switch allowed, err := s.lockouts.record(ctx, who, proved); {
+	case err != nil:
+		return nil, s.answer(ctx, err)
+	case !allowed:
 		return nil, s.answer(ctx, refuse(e, CauseLocked, signInFailed()))
 	case a.id == "":
 		return nil, s.answer(ctx, refuse(e, CauseUnknown, signInFailed()))

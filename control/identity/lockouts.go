@@ -1,0 +1,127 @@
+package identity
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// After freeAttempts failures a subject is locked for firstLock, and twice as long after each
+// further failure.
+const (
+	freeAttempts     = 10
+	firstLock        = 30 * time.Second
+	longestLock      = time.Hour
+	failureRetention = 24 * time.Hour
+	maxSubjects      = 100_000 // in memory
+)
+
+// lockouts counts failed password checks by subject, whether or not an account exists for it.
+type lockouts interface {
+	// record counts an attempt and reports whether it is allowed: during a lockout even the correct
+	// password is not. Concurrent attempts are serialized, so that none escapes the count.
+	record(ctx context.Context, subject string, correct bool) (allowed bool, err error)
+}
+
+// newLockouts keeps the counts in the database if other instances share it. Otherwise each instance
+// would allow an attacker its own attempts.
+func newLockouts(cfg Config) lockouts {
+	if cfg.Shared {
+		return &sharedLockouts{store: cfg.Store, now: cfg.Now, key: cfg.Seed.Derive("identity lockouts").Key()}
+	}
+	return &memoryLockouts{now: cfg.Now, subjects: map[string]failures{}}
+}
+
+// failures is the state of one subject.
+type failures struct {
+	Count       int       `json:"count"`
+	Latest      time.Time `json:"latest"`
+	LockedUntil time.Time `json:"lockedUntil"`
+}
+
+func (f failures) add(now time.Time) failures {
+	if now.Sub(f.Latest) > failureRetention {
+		f = failures{}
+	}
+	f.Count++
+	f.Latest = now
+	if over := f.Count - freeAttempts; over >= 0 {
+		f.LockedUntil = now.Add(min(firstLock<<min(over, 10), longestLock))
+	}
+	return f
+}
+
+type memoryLockouts struct {
+	now func() time.Time
+
+	mu       sync.Mutex
+	subjects map[string]failures
+}
+
+func (l *memoryLockouts) record(_ context.Context, subject string, correct bool) (bool, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.now()
+	state, known := l.subjects[subject]
+	switch {
+	case now.Before(state.LockedUntil):
+		return false, nil
+	case correct:
+		delete(l.subjects, subject)
+		return true, nil
+	case !known && len(l.subjects) >= maxSubjects:
+		l.evictSubject()
+	}
+	l.subjects[subject] = state.add(now)
+	return true, nil
+}
+
+// evictSubject removes the oldest of 50 arbitrary subjects.
+func (l *memoryLockouts) evictSubject() {
+	oldest, at, sampled := "", time.Time{}, 0
+	for subject, state := range l.subjects {
+		if sampled == 0 || state.Latest.Before(at) {
+			oldest, at = subject, state.Latest
+		}
+		if sampled++; sampled == 50 {
+			break
+		}
+	}
+	delete(l.subjects, oldest)
+}
+
+// sharedLockouts has one row per subject. The rate of password hashing and the retention bound
+// their number.
+type sharedLockouts struct {
+	store *store.Store
+	now   func() time.Time
+	key   [32]byte // hides the subjects: a mistyped address may be a password
+}
+
+func (l *sharedLockouts) record(ctx context.Context, subject string, correct bool) (allowed bool, err error) {
+	mac := hmac.New(sha256.New, l.key[:])
+	mac.Write([]byte(subject))
+	name := "lockout/" + hex.EncodeToString(mac.Sum(nil)[:16])
+	// A client that disconnects must not escape the count.
+	err = l.store.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
+		now := l.now()
+		var state failures
+		known, err := sharedstate.Get(tx, name, now, &state)
+		allowed = !now.Before(state.LockedUntil)
+		switch {
+		case err != nil || !allowed:
+		case !correct:
+			err = sharedstate.Put(tx, name, state.add(now), now.Add(failureRetention))
+		case known:
+			_, err = sharedstate.Delete(tx, name)
+		}
+		return err
+	})
+	return allowed, err
+}
