@@ -67,6 +67,8 @@ type Config struct {
 	Cached int
 	// Sink, if there is one, is woken after each row, and asked by Ready.
 	Sink *audit.Sink
+	// Instances is set if other KMS instances share the database.
+	Instances *Instances
 	// Now is the clock. [time.Now]
 	Now func() time.Time
 	// Log is told of what nobody waits for. [discards]
@@ -82,6 +84,8 @@ type Keyring struct {
 	group *run.Group
 	queue chan *job
 	probe chan struct{}
+
+	follower *follower // nil without Config.Instances
 
 	withdrawn run.Bell // rings when somebody has lost something
 
@@ -119,6 +123,12 @@ func Open(cfg Config) (*Keyring, error) {
 	}
 	k := &Keyring{cfg: cfg, cache: recent.New(cfg.Cached, cfg.Window), queue: make(chan *job), probe: make(chan struct{}, 1)}
 	k.log = audit.New(cfg.Barrier, k.now)
+	if cfg.Instances != nil {
+		k.follower = &follower{ring: k}
+		if err := k.follower.catchUp(context.Background()); err != nil {
+			return nil, err
+		}
+	}
 	if cfg.Spool != "" {
 		var err error
 		if k.spool, err = audit.OpenSpool(cfg.Spool, cfg.SpoolRows); err != nil {
@@ -128,6 +138,9 @@ func Open(cfg Config) (*Keyring, error) {
 	k.group = run.NewGroup(context.Background())
 	k.group.Go("keyring transactions", k.serve)
 	k.group.Go("keyring recovery", k.recover)
+	if k.follower != nil {
+		k.group.Go("keyring follower", k.follower.run)
+	}
 	return k, nil
 }
 

@@ -387,6 +387,9 @@ func (k *Keyring) Seal(ctx context.Context, officer string) error {
 
 // Unseal opens the root keys, records it, and finishes what was broken off. The keeper is closed with the barrier, or here when it opens nothing.
 func (k *Keyring) Unseal(ctx context.Context, keeper seal.Keeper) error {
+	if err := k.follower.catchUp(ctx); err != nil { // so that an earlier record does not seal it again
+		return errors.Join(err, keeper.Close())
+	}
 	if err := k.cfg.Barrier.Unseal(ctx, k.cfg.Store, keeper); err != nil {
 		return errors.Join(err, keeper.Close())
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxServiceTokenTTL limits the lifetime of a service's token, and thereby how long a service
-	// that was removed on another node keeps its access.
+	// maxServiceTokenTTL limits the lifetime of a service's token, and thereby how long a removed
+	// service keeps its session on a node that is cut off from the database.
 	maxServiceTokenTTL = 10 * time.Minute
 	accountsTimeout    = 2 * time.Second
 )
