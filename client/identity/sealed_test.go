@@ -127,3 +127,20 @@ func TestSealedReconnects(t *testing.T) {
 		}
 	})
 }
+
+// A connection on which requests keep timing out is replaced.
+func TestSealedReplacesSilentConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		transport, dials := startSealed(t)
+		for range 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			if err := getAfter(ctx, transport, 40*time.Second); !errors.Is(err, context.DeadlineExceeded) || *dials != 1 {
+				t.Errorf("unanswered request: %v, %d connections", err, *dials)
+			}
+			cancel()
+		}
+		if err := getAfter(t.Context(), transport, 0); err != nil || *dials != 2 {
+			t.Errorf("%d connections, want 2: %v", *dials, err)
+		}
+	})
+}

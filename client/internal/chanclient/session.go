@@ -3,12 +3,18 @@ package chanclient
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/sotto-edge/sotto/kms/channel"
 	"github.com/sotto-edge/sotto/kms/link"
 )
+
+const maxSilence = 15 * time.Second
+
+var errSilent = errors.New("the service does not respond")
 
 // Config configures a Session whose responses have type R.
 type Config[R any] struct {
@@ -36,6 +42,7 @@ type Session[R any] struct {
 	mu      sync.Mutex
 	err     error // why the session ended
 	pending map[string]chan R
+	waiting time.Time // when the first request since the last response was sent; zero: none
 }
 
 // Open performs the handshake with peer, bounded by ctx. On success the Session owns conn and lives
@@ -63,11 +70,17 @@ func (s *Session[R]) Binding() []byte {
 
 // Call sends a request, zeroizes it, and waits for the response with the same ID. It returns
 // ctx.Err() if ctx ends first, and the session's error if the session does.
+//
+// If the deadline of ctx passes and no response has arrived for maxSilence, the session ends: a
+// host that has failed does not close its connections, and the next call may reach another one.
 func (s *Session[R]) Call(ctx context.Context, id string, request []byte) (R, error) {
 	var none R
 	reply := make(chan R, 1)
 	s.mu.Lock()
 	err := s.err
+	if s.waiting.IsZero() {
+		s.waiting = time.Now()
+	}
 	if err == nil {
 		s.pending[id] = reply
 	}
@@ -90,9 +103,13 @@ func (s *Session[R]) Call(ctx context.Context, id string, request []byte) (R, er
 		if s.pending[id] == reply {
 			delete(s.pending, id)
 		}
+		silent := !s.waiting.IsZero() && time.Since(s.waiting) >= maxSilence
 		s.mu.Unlock()
 		if len(reply) > 0 { // the response raced with ctx
 			s.cfg.Discard(<-reply)
+		}
+		if silent && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			s.End(s.cfg.WrapError(errSilent))
 		}
 		return none, ctx.Err()
 	}
@@ -169,6 +186,7 @@ func (s *Session[R]) receiveResponse(ctx context.Context) error {
 		return err
 	}
 	s.mu.Lock()
+	s.waiting = time.Time{}
 	reply, waiting := s.pending[id]
 	if waiting {
 		delete(s.pending, id)
