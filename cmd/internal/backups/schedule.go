@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
 )
 
 // credentialsVariable passes bucket credentials to child services, whose arguments are public.
@@ -56,7 +58,8 @@ func (s Schedule) readCredentials() (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-// Start runs scheduled backups of the target in the group, one Keeper for each destination.
+// Start runs scheduled backups of the target in the group, one Keeper for each destination. Of the
+// nodes that share a PostgreSQL database, one at a time runs it.
 func (s Schedule) Start(group *run.Group, target Target, version string, log *slog.Logger) error {
 	if len(s.To) == 0 {
 		return nil
@@ -69,21 +72,27 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 	if err != nil {
 		return fmt.Errorf("backup keys: %w", err)
 	}
-	keepers := make([]*regular.Keeper, len(s.To))
+	tasks := make([]func(context.Context) error, len(s.To))
 	for i, to := range s.To {
 		destination, err := openDestination(to, target.Name, credentials)
 		if err != nil {
 			return err
 		}
-		if keepers[i], err = regular.Open(regular.Config{
+		cfg := regular.Config{
 			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
 			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
-		}); err != nil {
+		}
+		keeper, err := regular.Open(cfg)
+		if err != nil {
 			return err
 		}
+		tasks[i] = keeper.Run
+		if store.Remote(target.Store.Database) {
+			tasks[i] = (&sharedKeeper{cfg: cfg, interval: renewInterval}).run
+		}
 	}
-	for i, k := range keepers {
-		group.Go("backup to "+s.To[i], k.Run)
+	for i, task := range tasks {
+		group.Go("backup to "+s.To[i], task)
 	}
 	return nil
 }

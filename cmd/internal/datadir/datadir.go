@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/signaling"
@@ -54,11 +55,14 @@ func Seed(data string) string { return filepath.Join(data, "seed") }
 // BackupState returns the directory in which a process keeps the state of its scheduled backups.
 func BackupState(data string) string { return filepath.Join(data, "backup") }
 
+// MigratedSuffix is appended to the name of an SQLite database after its move to PostgreSQL.
+const MigratedSuffix = ".migrated"
+
 // CoreStore describes the core's database: the configured one, or SQLite in the data directory.
 func CoreStore(data string, cfg config.Config) store.Config {
 	return store.Config{
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
-		Domains:  []*store.Domain{signaling.Domain, activity.Domain, directory.Domain},
+		Domains:  []*store.Domain{signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain},
 	}
 }
 
@@ -94,7 +98,7 @@ func KMSSealKey(kmsData string) string { return filepath.Join(filepath.Clean(kms
 
 // KMSStore describes the database of a KMS. An empty database means SQLite in its data directory.
 func KMSStore(kmsData, database string) store.Config {
-	return store.Config{Database: cmp.Or(database, filepath.Join(kmsData, "kms.db")), Domains: keyring.Domains()}
+	return store.Config{Database: cmp.Or(database, filepath.Join(kmsData, "kms.db")), Domains: append(keyring.Domains(), sharedstate.Domain)}
 }
 
 // Identity returns the data directory of the identity service that the appliance runs.
@@ -116,6 +120,6 @@ const (
 func IdentityStore(identityData, database string) store.Config {
 	return store.Config{
 		Database: cmp.Or(database, filepath.Join(identityData, "identity.db")),
-		Domains:  []*store.Domain{identity.Domain},
+		Domains:  []*store.Domain{identity.Domain, sharedstate.Domain},
 	}
 }

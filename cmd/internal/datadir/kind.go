@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -22,7 +23,8 @@ const (
 	KindIdentity Kind = "identity"
 )
 
-func (k Kind) title() string {
+// Title returns the name of the service in messages.
+func (k Kind) Title() string {
 	return map[Kind]string{KindCore: "the appliance", KindKMS: "the KMS", KindIdentity: "the identity service"}[k]
 }
 
@@ -76,18 +78,18 @@ func (k Kind) CheckDirectory(dir, verb string) error {
 	if found == KindUnknown || found == k {
 		return nil
 	}
-	hint := fmt.Sprintf("pass the data directory of %s with -data", k.title())
+	hint := fmt.Sprintf("pass the data directory of %s with -data", k.Title())
 	if found == KindCore {
 		hint = fmt.Sprintf("use `%s -data %s`", k.command(verb), filepath.Join(dir, string(k)))
 	}
-	return fmt.Errorf("%s is the data directory of %s, not of %s: %s", dir, found.title(), k.title(), hint)
+	return fmt.Errorf("%s is the data directory of %s, not of %s: %s", dir, found.Title(), k.Title(), hint)
 }
 
 // CheckBackup returns an error if a backup belongs to another service. domains are the store
 // domains that its manifest lists.
 func (k Kind) CheckBackup(file string, domains []string) error {
 	if found := ofDomains(domains); found != KindUnknown && found != k {
-		return fmt.Errorf("%s is a backup of %s, not of %s: use `%s`", file, found.title(), k.title(), found.command("restore"))
+		return fmt.Errorf("%s is a backup of %s, not of %s: use `%s`", file, found.Title(), k.Title(), found.command("restore"))
 	}
 	return nil
 }
@@ -97,10 +99,20 @@ func (k Kind) CheckBackup(file string, domains []string) error {
 func (k Kind) CheckDatabase(file string, domains []string) error {
 	for _, domain := range domains {
 		if found := ofDomains([]string{domain}); found != KindUnknown && found != k {
-			return fmt.Errorf("%s is a database of %s: restore to another database file", file, found.title())
+			return fmt.Errorf("%s is a database of %s: restore to another database file", file, found.Title())
 		}
 	}
 	return nil
+}
+
+// KindsOf returns the services that the given store domains belong to.
+func KindsOf(domains []string) (kinds []Kind) {
+	for _, domain := range domains {
+		if kind := ofDomains([]string{domain}); kind != KindUnknown && !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
 }
 
 func ofDomains(domains []string) Kind {

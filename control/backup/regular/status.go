@@ -32,6 +32,10 @@ func Read(dir, where string) (s Status, err error) {
 	return s, err
 }
 
+// Write replaces the status of a destination, for example with that of another node. No Keeper may
+// be running for it.
+func Write(dir, where string, s Status) error { return s.write(dir, where) }
+
 func (s Status) write(dir, where string) error {
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {

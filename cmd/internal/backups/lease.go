@@ -1,0 +1,172 @@
+package backups
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const (
+	renewInterval = 5 * time.Second
+	// missedRenewals is how often a node sees an unchanged lease before it takes over. Counting
+	// needs no synchronised clocks, and a database outage does not count.
+	missedRenewals = 4
+	releaseTimeout = time.Second
+)
+
+// lease is the database row that names the node which backs up to one destination.
+type lease struct {
+	Holder   string         `json:"holder"` // empty: none
+	Renewals int64          `json:"renewals"`
+	Status   regular.Status `json:"status"` // continues the schedule on the next holder
+}
+
+// sharedKeeper runs a regular.Keeper on only one of the nodes that share a database. The others copy
+// its status, so that metrics and `sotto doctor` agree on all nodes. Two holders can overlap briefly,
+// which costs one extra backup.
+type sharedKeeper struct {
+	cfg      regular.Config
+	interval time.Duration
+
+	db       *store.Store
+	self     string
+	observed lease
+	missed   int
+	keeper   *run.Group // nil unless this node holds the lease
+}
+
+func (k *sharedKeeper) leaseName() string {
+	sum := sha256.Sum256([]byte(k.cfg.Where))
+	return "backup/" + k.cfg.Of + "/" + hex.EncodeToString(sum[:8])
+}
+
+// run competes for the lease until the context ends. Like a Keeper, it never fails the process.
+func (k *sharedKeeper) run(ctx context.Context) error {
+	k.self = id.Secret()
+	defer k.close(ctx)
+	tick := time.NewTicker(k.interval)
+	defer tick.Stop()
+	for failing := false; ; {
+		err := k.step(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			k.cfg.Log.Error("cannot coordinate backups with the other nodes; retrying", "to", k.cfg.Where, "err", err)
+		}
+		failing = err != nil
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (k *sharedKeeper) step(ctx context.Context) (err error) {
+	if k.db == nil {
+		if k.db, err = store.Open(ctx, store.Config{Database: k.cfg.Source.Store.Database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 2}); err != nil {
+			return err
+		}
+	}
+	local, _ := regular.Read(k.cfg.Dir, k.cfg.Where) // zero until the first backup
+	var current lease
+	var missed int
+	if err := k.db.Update(ctx, func(tx *store.Tx) error {
+		current, missed = lease{}, 0
+		if _, err := sharedstate.Get(tx, k.leaseName(), time.Time{}, &current); err != nil {
+			return err
+		}
+		if current.Holder == k.observed.Holder && current.Renewals == k.observed.Renewals {
+			missed = k.missed + 1
+		}
+		if current.Holder != "" && current.Holder != k.self && missed < missedRenewals {
+			return nil
+		}
+		if current.Holder == k.self && k.keeper != nil || current.Status.Tried.IsZero() {
+			current.Status = local
+		}
+		current.Holder, current.Renewals, missed = k.self, current.Renewals+1, 0
+		return sharedstate.Put(tx, k.leaseName(), current, time.Time{})
+	}); err != nil {
+		return err
+	}
+	k.observed, k.missed = current, missed
+	if current.Holder == k.self && k.keeper != nil {
+		return nil
+	}
+	k.stopKeeper()
+	if current.Status != local {
+		if err := regular.Write(k.cfg.Dir, k.cfg.Where, current.Status); err != nil && current.Holder != k.self {
+			return err // a holder goes on: its Keeper reports the same failure
+		}
+	}
+	if current.Holder != k.self {
+		return nil
+	}
+	return k.startKeeper(ctx)
+}
+
+// startKeeper first adopts the installation ID of the other nodes, so that it prunes their backups too.
+func (k *sharedKeeper) startKeeper(ctx context.Context) error {
+	file := filepath.Join(k.cfg.Dir, regular.InstallationFile)
+	own, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	agreed, err := sharedstate.Agree(ctx, k.db, "backup/installation", strings.TrimSpace(string(own)))
+	if err == nil {
+		err = atomicfile.Put(file, []byte(agreed+"\n"), 0o600)
+	}
+	if err != nil {
+		return err
+	}
+	keeper, err := regular.Open(k.cfg)
+	if err != nil {
+		return err
+	}
+	k.cfg.Log.Info("this node makes the scheduled backups", "to", k.cfg.Where)
+	k.keeper = run.NewGroup(ctx)
+	k.keeper.Go("backup to "+k.cfg.Where, keeper.Run)
+	return nil
+}
+
+func (k *sharedKeeper) stopKeeper() {
+	if k.keeper != nil {
+		_ = k.keeper.Stop() // a Keeper logs its errors
+		k.keeper = nil
+	}
+}
+
+// close releases the lease, so that another node need not wait for it to expire.
+func (k *sharedKeeper) close(ctx context.Context) {
+	if k.db == nil {
+		return
+	}
+	var err error
+	if k.keeper != nil {
+		k.stopKeeper()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+		defer cancel()
+		status, _ := regular.Read(k.cfg.Dir, k.cfg.Where)
+		err = k.db.Update(ctx, func(tx *store.Tx) error {
+			var current lease
+			if _, err := sharedstate.Get(tx, k.leaseName(), time.Time{}, &current); err != nil || current.Holder != k.self {
+				return err
+			}
+			return sharedstate.Put(tx, k.leaseName(), lease{Status: status}, time.Time{})
+		})
+	}
+	if err := errors.Join(err, k.db.Close()); err != nil {
+		k.cfg.Log.Warn("cannot release the backup lease; it will expire", "to", k.cfg.Where, "err", err)
+	}
+}
