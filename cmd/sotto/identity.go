@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/identityserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -11,6 +13,8 @@ import (
 
 type identityCommand struct {
 	Serve   identityServe   `cmd:"" help:"Run an identity service: accounts, devices and roles of one or more organisations."`
+	Invite  identityInvite  `cmd:"" help:"Print a single-use bundle with which another node joins this identity service."`
+	Join    identityJoin    `cmd:"" help:"Add this node to an identity service on PostgreSQL, with the bundle from 'sotto identity invite'."`
 	Backup  identityBackup  `cmd:"" help:"Write the accounts and token signing keys to an encrypted file. The service may be running."`
 	Restore identityRestore `cmd:"" help:"Restore a backup of an identity service, or verify it (-verify)."`
 }
@@ -50,8 +54,13 @@ func (c identityServe) serve(ctx context.Context, env environment) error {
 }
 
 type identityStorageFlags struct {
+	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database." placeholder:"FILE"`
 	Data     string `help:"Data directory of the service (default: identity in the appliance's data directory)." placeholder:"DIR"`
 	Database string `help:"SQLite file or PostgreSQL connection string (default: <data>/identity.db)." placeholder:"DATABASE"`
+}
+
+func (f identityStorageFlags) locate(env environment) (enrollment.Instance, error) {
+	return instanceFlags{Config: f.Config, Data: f.Data, Database: f.Database}.locate(env, datadir.KindIdentity)
 }
 
 type identityBackup struct {
@@ -61,11 +70,11 @@ type identityBackup struct {
 
 // Run backs up an identity service.
 func (c identityBackup) Run(env environment) error {
-	dir, err := serviceDir(env, c.Data, "identity")
+	in, err := c.locate(env)
 	if err != nil {
 		return err
 	}
-	return c.write(env, backups.Identity(dir, c.Database))
+	return c.write(env, backups.Identity(in.Dir, in.Database))
 }
 
 type identityRestore struct {
@@ -75,9 +84,9 @@ type identityRestore struct {
 
 // Run restores or verifies a backup of an identity service.
 func (c identityRestore) Run(env environment) error {
-	dir, err := serviceDir(env, c.Data, "identity")
+	in, err := c.locate(env)
 	if err != nil {
 		return err
 	}
-	return c.restore(env, backups.Identity(dir, c.Database))
+	return c.restore(env, backups.Identity(in.Dir, in.Database))
 }

@@ -15,13 +15,15 @@ type kmsCommand struct {
 	Audit   kmsAudit   `cmd:"" help:"Verify the audit log of a KMS."`
 	Init    kmsInit    `cmd:"" help:"Create the first root key, sealed by shares, a key file or a hardware module."`
 	Reshare kmsReshare `cmd:"" help:"Replace the shares, key file or hardware module that unseals the root key. The KMS must be stopped."`
+	Invite  kmsInvite  `cmd:"" help:"Print a single-use bundle with which another node joins this KMS."`
+	Join    kmsJoin    `cmd:"" help:"Add this node to a KMS on PostgreSQL, with the bundle from 'sotto kms invite'."`
 
 	Backup  kmsBackup  `cmd:"" help:"Write all wrapped keys to an encrypted file. The KMS may be running. The seal key is not included."`
 	Restore kmsRestore `cmd:"" help:"Restore a backup of a KMS, or verify it (-verify)."`
 
 	State    kmsState    `cmd:"" help:"Show the state of a running KMS (key ages, counts, consents, pending deletions) or of one resource."`
 	Rotate   kmsRotate   `cmd:"" help:"Rotate the root key, the organisation's key or a resource's key while the KMS is running."`
-	Seal     kmsSeal     `cmd:"" help:"Seal a running KMS: erase all keys from memory until it is unsealed or restarted."`
+	Seal     kmsSeal     `cmd:"" help:"Seal a running KMS, on all of its nodes: erase all keys from memory until it is unsealed or restarted."`
 	Unseal   kmsUnseal   `cmd:"" help:"Submit shares to a sealed KMS. Shares are read from standard input, one per line."`
 	Deletion kmsDeletion `cmd:"" help:"Delete the keys of a resource. Requires two officers and a waiting period of 7 to 30 days."`
 	Consent  kmsConsent  `cmd:"" help:"Grant key access to a type of plaintext service (requires two officers), or revoke it (requires none)."`

@@ -21,11 +21,11 @@ type kmsVerify struct {
 func (c kmsVerify) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	dir, err := serviceDir(env, c.Data, "kms")
+	in, err := c.locate(env)
 	if err != nil {
 		return err
 	}
-	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: dir, Database: c.Database, SealKey: c.SealKey, Anchors: c.Anchor}, env.out)
+	problems, err := kmsserver.VerifyAudit(ctx, kmsserver.VerifyConfig{Data: in.Dir, Database: in.Database, SealKey: c.SealKey, Anchors: c.Anchor}, env.out)
 	if err == nil && problems > 0 {
 		return failed{1}
 	}

@@ -2,11 +2,18 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 )
 
 type kmsStorageFlags struct {
+	Config   string `help:"Configuration file of the appliance that runs the service. It supplies the defaults of --data and --database." placeholder:"FILE"`
 	Data     string `help:"Data directory of the KMS (default: kms in the appliance's data directory)." placeholder:"DIR"`
 	Database string `help:"SQLite file or PostgreSQL connection string (default: <data>/kms.db)." placeholder:"DATABASE"`
+}
+
+func (f kmsStorageFlags) locate(env environment) (enrollment.Instance, error) {
+	return instanceFlags{Config: f.Config, Data: f.Data, Database: f.Database}.locate(env, datadir.KindKMS)
 }
 
 type kmsBackup struct {
@@ -16,11 +23,11 @@ type kmsBackup struct {
 
 // Run backs up a KMS.
 func (c kmsBackup) Run(env environment) error {
-	dir, err := serviceDir(env, c.Data, "kms")
+	in, err := c.locate(env)
 	if err != nil {
 		return err
 	}
-	return c.write(env, backups.KMS(dir, c.Database))
+	return c.write(env, backups.KMS(in.Dir, in.Database))
 }
 
 type kmsRestore struct {
@@ -30,9 +37,9 @@ type kmsRestore struct {
 
 // Run restores or verifies a backup of a KMS.
 func (c kmsRestore) Run(env environment) error {
-	dir, err := serviceDir(env, c.Data, "kms")
+	in, err := c.locate(env)
 	if err != nil {
 		return err
 	}
-	return c.restore(env, backups.KMS(dir, c.Database))
+	return c.restore(env, backups.KMS(in.Dir, in.Database))
 }

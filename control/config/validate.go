@@ -64,10 +64,19 @@ func (c Config) validate() []Problem {
 	if n := c.Media.Shards; n < 0 || n > 256 {
 		wrong("media.shards", "%d: want 0 to 256", n)
 	}
-	if d := c.Store.Database; d != "" && !strings.HasPrefix(d, "postgres://") && !strings.HasPrefix(d, "postgresql://") {
-		wrong("store.database", "want a postgres:// URL, or an empty string for SQLite") // it may hold a password: not repeated
-	} else if isUnprotected(d) {
-		wrong("store.database", "remote host without sslmode: add sslmode=verify-full, or sslmode=disable on a trusted network")
+	databases := map[string]string{} // key by URL
+	for _, db := range [][2]string{{"store.database", c.Store.Database}, {"kms.database", c.KMS.Database}, {"identity.database", c.Identity.Database}} {
+		switch key, d := db[0], db[1]; {
+		case d == "":
+		case !strings.HasPrefix(d, "postgres://") && !strings.HasPrefix(d, "postgresql://"):
+			wrong(key, "want a postgres:// URL, or an empty string for SQLite") // it may hold a password: not repeated
+		case isUnprotected(d):
+			wrong(key, "remote host without sslmode: add sslmode=verify-full, or sslmode=disable on a trusted network")
+		case databases[d] != "":
+			wrong(key, "the same as %s: each service needs its own role and database", databases[d])
+		default:
+			databases[d] = key
+		}
 	}
 	c.TURN.validate(wrong)
 	if n := c.Activity.KeepDays; n < 0 || n > 36500 {

@@ -15,6 +15,7 @@ import (
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/issuer"
@@ -94,6 +95,9 @@ func (l *identityLink) awaitRoots(ctx context.Context) ([][]byte, error) {
 	defer cancel()
 	for {
 		changed := l.child.Changed()
+		if enrollment.IsWaiting(l.child.State().Why) { // any certificate here is not the cluster's
+			return nil, fs.ErrNotExist
+		}
 		roots, err := l.roots()
 		if !errors.Is(err, fs.ErrNotExist) || ctx.Err() != nil {
 			return roots, err

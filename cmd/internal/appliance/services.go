@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -60,7 +61,7 @@ func kmsService(all config.Config, data string) supervisor.Service {
 		args = append(args, "--peer="+p)
 	}
 	return supervisor.Service{
-		Name: "kms", FallbackUID: 60901, Args: args,
+		Name: "kms", FallbackUID: 60901, Args: args, Env: []string{enrollment.DatabaseVariable + "=" + cfg.Database},
 		Dirs: []string{dir, filepath.Dir(datadir.KMSSealKey(dir))}, ReadySocket: datadir.KMSOpsSocket(dir),
 	}
 }
@@ -72,7 +73,8 @@ func identityService(cfg config.Config, data string) supervisor.Service {
 		args = append(args, "--kms-roots="+roots)
 	}
 	return supervisor.Service{
-		Name: "identity", FallbackUID: 60902, Args: args, Dirs: []string{dir, datadir.IdentitySockets(dir)}, ReadySocket: filepath.Join(dir, datadir.IdentityAdminSocket), Console: true,
+		Name: "identity", FallbackUID: 60902, Args: args, Env: []string{enrollment.DatabaseVariable + "=" + cfg.Identity.Database},
+		Dirs: []string{dir, datadir.IdentitySockets(dir)}, ReadySocket: filepath.Join(dir, datadir.IdentityAdminSocket), Console: true,
 	}
 }
 

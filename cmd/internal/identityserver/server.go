@@ -17,12 +17,14 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/httptunnel"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/kms/channel"
@@ -66,6 +68,13 @@ func Run(ctx context.Context, c Config) (err error) {
 		return err
 	}
 	log := service.NewLogger(c.Stderr)
+	instance := enrollment.Instance{
+		Service: datadir.KindIdentity, Domain: c.Domain, Dir: c.Data, Database: c.Database, ExternalCertificate: c.Endpoint.Cert != "",
+	}.Inherit()
+	c.Database = instance.Database
+	if err := instance.Await(ctx, c.AdminSocket, log); err != nil || ctx.Err() != nil {
+		return err
+	}
 	lock, err := supervisor.Lock(c.Data)
 	if err != nil {
 		return err
@@ -96,6 +105,9 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := instance.Register(ctx, database); err != nil {
+		return err
+	}
 	channelServer, err := sealed.New(sealed.Config{
 		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, svc, text) }, Log: log,
 	}, identities)
@@ -104,6 +116,9 @@ func Run(ctx context.Context, c Config) (err error) {
 	}
 	group := run.NewGroup(ctx)
 	group.Go("identity", known.Keeping(certs, identities, channelServer.SetIdentities, log))
+	if store.Remote(c.Database) {
+		group.Go("shared state", sharedstate.Purger(database, log))
+	}
 	if err := c.Backups.Start(group, backups.Identity(c.Data, c.Database), c.Version, log); err != nil {
 		return errors.Join(err, group.Stop())
 	}
@@ -161,12 +176,12 @@ func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelSe
 		l = httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l)
 		group.Go("https", httpserver.ServiceTLS(l, c.Endpoint.Cert, c.Endpoint.Key, svc, log))
 	}
-	if c.Endpoint.Relay != "" {
-		dial, err := c.Endpoint.RelayDialer("identity", c.Domain, log)
-		if err != nil {
-			return fail(err)
-		}
-		group.Go("relay", dial.Dialling(serve))
+	relays, err := c.Endpoint.Relays("identity", c.Domain, log)
+	if err != nil {
+		return fail(err)
+	}
+	for _, relay := range relays {
+		group.Go("relay "+relay.URL(), relay.Serve(serve))
 	}
 	c.printBanner(claim)
 	return nil

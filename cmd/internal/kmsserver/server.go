@@ -12,10 +12,12 @@ import (
 	"log/slog"
 	"net/http"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
@@ -23,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -73,6 +76,13 @@ func Run(ctx context.Context, c Config) (err error) {
 		return err
 	}
 	log := service.NewLogger(c.Stderr)
+	instance := enrollment.Instance{
+		Service: datadir.KindKMS, Domain: c.Domain, Dir: c.Data, Database: c.Database, ExternalCertificate: c.Endpoint.Cert != "",
+	}.Inherit()
+	c.Database = instance.Database
+	if err := instance.Await(ctx, c.OpsSocket, log); err != nil || ctx.Err() != nil {
+		return err
+	}
 	lock, err := supervisor.Lock(c.Data)
 	if err != nil {
 		return err
@@ -98,9 +108,12 @@ func Run(ctx context.Context, c Config) (err error) {
 	if sink != nil {
 		defer func() { err = errors.Join(err, sink.Close()) }()
 	}
-	keys, err := keyring.Open(keyring.Config{
-		Host: c.Domain, Store: database, Barrier: barrier, Spool: filepath.Join(c.Data, "spool"), Sink: sink, Log: log,
-	})
+	var hooks instanceHooks
+	keysCfg := keyring.Config{Host: c.Domain, Store: database, Barrier: barrier, Spool: filepath.Join(c.Data, "spool"), Sink: sink, Log: log}
+	if store.Remote(c.Database) {
+		keysCfg.Instances = &keyring.Instances{ServiceRemoved: hooks.endSessions, Sealed: hooks.dropFederatedKeys}
+	}
+	keys, err := keyring.Open(keysCfg)
 	if err != nil {
 		return err
 	}
@@ -125,6 +138,9 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := instance.Register(ctx, database); err != nil {
+		return err
+	}
 	auditLog := access.NewAuditLog(keys, c.Domain, func() bool { sealed, _ := barrier.Sealed(); return sealed }, log)
 	peers, err := c.openFederation(keys, certs, peerRoots, log)
 	if err != nil {
@@ -138,6 +154,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
+	hooks.targets.Store(&hookTargets{server, peers.forget})
 	auditGroup := run.NewGroup(context.WithoutCancel(ctx)) // ends after the sessions
 	auditGroup.Go("audit log", auditLog.Run)
 	defer func() { err = errors.Join(err, auditGroup.Stop()) }()
@@ -145,6 +162,9 @@ func Run(ctx context.Context, c Config) (err error) {
 	group.Go("readiness", logReadiness(ready, log))
 	group.Go("identity", known.Keeping(certs, identity, server.SetIdentities, log))
 	group.Go("users", users.Run)
+	if store.Remote(c.Database) {
+		group.Go("shared state", sharedstate.Purger(database, log))
+	}
 	for _, s := range []struct {
 		name, path string
 		handler    http.Handler
@@ -170,6 +190,27 @@ func Run(ctx context.Context, c Config) (err error) {
 		return errors.Join(err, group.Stop())
 	}
 	return errors.Join(c.acceptClients(group, server, log), group.Wait())
+}
+
+// instanceHooks passes the changes of other KMS instances to the parts that are opened after the
+// keyring. Until then there are no sessions and no federated keys.
+type instanceHooks struct{ targets atomic.Pointer[hookTargets] }
+
+type hookTargets struct {
+	server        *kms.Server
+	dropFederated func()
+}
+
+func (h *instanceHooks) endSessions(account string) {
+	if t := h.targets.Load(); t != nil {
+		t.server.Forget(account, "")
+	}
+}
+
+func (h *instanceHooks) dropFederatedKeys() {
+	if t := h.targets.Load(); t != nil {
+		t.dropFederated()
+	}
 }
 
 // loadUsers returns the configured source of user tokens.
@@ -217,13 +258,13 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, log *slog.Lo
 		group.Go("socket", door.Listening(l, serve))
 		addresses = append(addresses, c.Socket)
 	}
-	if c.Endpoint.Relay != "" {
-		dialer, err := c.Endpoint.RelayDialer("kms", c.Domain, log)
-		if err != nil {
-			return fail(err)
-		}
-		group.Go("relay", dialer.Dialling(serve))
-		addresses = append(addresses, dialer.URL)
+	relays, err := c.Endpoint.Relays("kms", c.Domain, log)
+	if err != nil {
+		return fail(err)
+	}
+	for _, relay := range relays {
+		group.Go("relay "+relay.URL(), relay.Serve(serve))
+		addresses = append(addresses, relay.URL())
 	}
 	fmt.Fprintf(c.Stdout, "\n  KMS for %s\n\n", c.Domain)
 	for _, w := range addresses {

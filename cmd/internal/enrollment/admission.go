@@ -1,0 +1,171 @@
+package enrollment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/door"
+)
+
+const (
+	retryInterval = time.Second
+	waitingPrefix = "waiting for the operator: "
+)
+
+// IsWaiting reports whether the readiness error of a child service comes from Await.
+func IsWaiting(readiness error) bool {
+	return readiness != nil && strings.HasPrefix(readiness.Error(), waitingPrefix)
+}
+
+// Await returns nil once the instance may serve or the context has ended, and changes nothing. A
+// refused instance that is supervised reports the reason on its readiness socket and keeps checking,
+// so that it starts as soon as it has joined. Any other instance returns the reason.
+func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logger) (err error) {
+	var refused refusal
+	if err = in.checkAdmission(ctx); !errors.As(err, &refused) || !in.Supervised {
+		return err
+	}
+	listener, err := door.Unix(readySocket)
+	if err != nil {
+		return err
+	}
+	var reason atomic.Value
+	reason.Store(refused)
+	log.Error("the service does not start", "reason", refused)
+	group := run.NewGroup(ctx)
+	defer func() { err = errors.Join(err, group.Stop()) }()
+	group.Go("readiness", httpserver.Service(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, fmt.Sprint(waitingPrefix, reason.Load()), http.StatusServiceUnavailable)
+	}), log))
+	tick := time.NewTicker(retryInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+		if err := in.checkAdmission(ctx); !errors.As(err, &refused) {
+			return err
+		}
+		if reason.Swap(refused) != refused {
+			log.Error("the service does not start", "reason", refused)
+		}
+	}
+}
+
+func (in Instance) checkAdmission(ctx context.Context) (err error) {
+	if !store.Remote(in.Database) {
+		switch in.Role {
+		case FirstNode:
+			return refusef("in a cluster, %s needs a PostgreSQL database of its own: set %s.database, stop this node and run `sotto migrate`; then add the other nodes with `sotto %[2]s join`", in.title(), in.Service)
+		case JoinedNode:
+			return refusef("in a cluster, %s needs PostgreSQL: set %s.database as on the first node, and %s", in.title(), in.Service, in.formatJoinHint())
+		}
+		if in.Supervised && !fileExists(in.sqliteFile()) && fileExists(in.sqliteFile()+datadir.MigratedSuffix) {
+			return refusef("the data of %s was moved to PostgreSQL: set %s.database", in.title(), in.Service)
+		}
+		return nil
+	}
+	db, err := in.inspectDatabase(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if db.record != nil {
+		return in.checkSecrets(*db.record)
+	}
+	switch {
+	case in.Role == JoinedNode:
+		return refusef("the database does not hold %s of %s: check %s.database and %[3]s.domain, start the first node, and %s", in.title(), in.Domain, in.Service, in.formatJoinHint())
+	case db.empty && in.Supervised && fileExists(in.sqliteFile()):
+		return refusef("the database is empty, and the data of %s is in %s: stop this node and run `sotto migrate`", in.title(), in.sqliteFile())
+	case db.empty && in.readMembership().ID != "":
+		return refusef("the database is empty, but %s has used one before: correct the database URL or restore a backup; to start without data, delete %s in %s", in.title(), membershipFile, in.Dir)
+	}
+	return nil
+}
+
+// checkSecrets compares the instance's secrets with those of the registered service.
+func (in Instance) checkSecrets(service record) error {
+	own, err := in.readFingerprints()
+	if err != nil {
+		return err
+	}
+	local := in.readMembership()
+	member := local.ID == service.ID
+	if member && !local.Cluster && in.Role == JoinedNode {
+		return refusef("this node created %s before it joined the cluster, so the cluster may have another: check %s.database, and %s", in.title(), in.Service, in.formatJoinHint())
+	}
+	for _, name := range in.pinnedFiles() {
+		switch want := service.Fingerprints[name]; {
+		case want == "" && member:
+		case want == "":
+			return refusef("the secrets of %s were replaced on another node: %s with -force", in.title(), in.formatJoinHint())
+		case want == own[name]:
+		case own[name] != "":
+			return refusef("%s differs from that of %s in this database: %s with -force", name, in.title(), in.formatJoinHint())
+		case member && in.Role == Unclustered: // deleting the file is the way to replace it
+		default:
+			return refusef("this node lacks the secrets of %s of %s: %s", in.title(), in.Domain, in.formatJoinHint())
+		}
+	}
+	return nil
+}
+
+func (in Instance) formatJoinHint() string {
+	return fmt.Sprintf("run `sotto %s invite` on a node that serves it, and give the output to this node's `sotto %[1]s join`", in.Service)
+}
+
+// Register records the fingerprints of the instance's secrets, which must exist by now. It fails if
+// another instance has registered different ones since Await. On SQLite it does nothing.
+func (in Instance) Register(ctx context.Context, db *store.Store) error {
+	if !store.Remote(in.Database) {
+		return nil
+	}
+	own, err := in.readFingerprints()
+	if err != nil {
+		return err
+	}
+	next := in.readMembership()
+	local, newID := next, id.New("s_")
+	if err := db.Update(ctx, func(tx *store.Tx) error {
+		service, err := in.readRecord(tx)
+		switch {
+		case err != nil:
+			return err
+		case service == nil:
+			service, next = &record{ID: newID}, membership{ID: newID}
+		case local.ID != service.ID: // the operator copied or restored the secrets
+			next = membership{ID: service.ID, Cluster: true}
+		}
+		for name, fingerprint := range own {
+			// A member has passed Await, so it differs only in a file that it has just replaced.
+			if want := service.Fingerprints[name]; want != "" && want != fingerprint && local.ID != service.ID {
+				return refusef("another node has created %s meanwhile: %s with -force", in.title(), in.formatJoinHint())
+			}
+		}
+		if maps.Equal(service.Fingerprints, own) && service.ID != newID {
+			return nil
+		}
+		service.Fingerprints = own
+		return sharedstate.Put(tx, in.recordName(), service, time.Time{})
+	}); err != nil {
+		return err
+	}
+	next.Cluster = next.Cluster || in.Role == FirstNode
+	return in.writeMembership(next)
+}
