@@ -27,6 +27,8 @@ type Coder struct {
 	w       []byte
 	r       Reader // carries the error of either way
 	reading bool
+	compact bool
+	version int
 }
 
 // NewWriter returns a Coder that appends to dst.
@@ -37,6 +39,47 @@ func NewReader(b []byte) *Coder { return &Coder{r: Read(b), reading: true} }
 
 // Reading says which way the Coder goes.
 func (c *Coder) Reading() bool { return c.reading }
+
+// SetVersion records the version of the format, so that nested descriptions can skip fields that
+// an older version lacks.
+func (c *Coder) SetVersion(v int) { c.version = v }
+
+// Before reports whether the format is older than version v. Without SetVersion it is the newest.
+func (c *Coder) Before(v int) bool { return c.version != 0 && c.version < v }
+
+// UseVarints codes all further integers and counts as varints instead of in a fixed size.
+func (c *Coder) UseVarints() { c.compact = true }
+
+// varint codes v as a signed varint.
+func (c *Coder) varint(v int64) int64 {
+	if !c.reading {
+		c.w = binary.AppendVarint(c.w, v)
+		return v
+	}
+	v, n := binary.Varint(c.r.Rest())
+	c.r.Require(n > 0)
+	c.r.Take(max(n, 0))
+	return v
+}
+
+// count codes the length of a blob or list. When reading, it is at most the remaining input.
+func (c *Coder) count(n int) int {
+	v := int64(n)
+	switch {
+	case c.compact:
+		v = c.varint(v)
+	case c.reading:
+		v = int64(c.r.Uint32())
+	default:
+		c.w = binary.BigEndian.AppendUint32(c.w, uint32(n))
+	}
+	if c.reading {
+		if c.r.Require(v >= 0 && v <= int64(len(c.r.Rest()))); !c.r.OK() {
+			return 0
+		}
+	}
+	return int(v)
+}
 
 // Bytes returns what was written, or what is left to read.
 func (c *Coder) Bytes() []byte {
@@ -60,13 +103,22 @@ type Number interface {
 	~uint8 | ~uint16 | ~uint32 | ~uint64 | ~int8 | ~int32 | ~int64 | ~int
 }
 
-// Int codes v in eight bytes, whatever its size in memory. A value that does not fit the field it is read into is malformed.
+// Int codes v in eight bytes or as a varint, whatever its size in memory. A value that does not fit
+// the field it is read into is malformed.
 func Int[T Number](c *Coder, v *T) {
-	if !c.reading {
+	var u uint64
+	switch {
+	case !c.reading && c.compact:
+		c.w = binary.AppendVarint(c.w, int64(*v))
+		return
+	case !c.reading:
 		c.w = binary.BigEndian.AppendUint64(c.w, uint64(*v))
 		return
+	case c.compact:
+		u = uint64(c.varint(0))
+	default:
+		u = c.r.Uint64()
 	}
-	u := c.r.Uint64()
 	c.r.Require(uint64(T(u)) == u)
 	if c.r.OK() {
 		*v = T(u)
@@ -102,12 +154,12 @@ func Text[T ~string](c *Coder, v *T) {
 
 // Blob codes bytes. What is read aliases the input.
 func (c *Coder) Blob(v *[]byte) {
+	n := c.count(len(*v))
 	if !c.reading {
-		c.w = binary.BigEndian.AppendUint32(c.w, uint32(len(*v)))
 		c.w = append(c.w, *v...)
 		return
 	}
-	if b := c.r.Take(int(c.r.Uint32())); c.r.OK() {
+	if b := c.r.Take(n); c.r.OK() {
 		*v = b
 	}
 }
@@ -115,24 +167,26 @@ func (c *Coder) Blob(v *[]byte) {
 // List codes a list, each element by each. Every element takes at least one byte, so that a count cannot promise more than there
 // is to read.
 func List[T any](c *Coder, v *[]T, each func(c *Coder, e *T)) {
+	n := c.count(len(*v))
 	if !c.reading {
-		c.w = binary.BigEndian.AppendUint32(c.w, uint32(len(*v)))
 		for i := range *v {
 			each(c, &(*v)[i])
 		}
 		return
 	}
-	n := c.r.Uint32()
-	c.r.Require(uint64(n) <= uint64(len(c.r.Rest())))
 	if !c.r.OK() {
 		return
 	}
 	*v = nil
-	for range n {
-		var e T
-		if each(c, &e); !c.r.OK() {
+	if n > 0 {
+		*v = make([]T, 0, min(n, 16)) // not n: an element may be far larger than its encoding
+	}
+	for i := range n {
+		var zero T
+		*v = append(*v, zero)
+		if each(c, &(*v)[i]); !c.r.OK() {
+			*v = (*v)[:i]
 			return
 		}
-		*v = append(*v, e)
 	}
 }
