@@ -56,6 +56,8 @@ type JoinOptions struct {
 	// PassThrough joins a conference of double-encrypted media (RFC 8723), which keeps its SSRCs and timestamps. All endpoints
 	// of a conference must agree. Such a conference has no simulcast and cannot be exported.
 	PassThrough bool
+	// Standbys, unless nil, is applied as by Conference.SetStandbys before the first offer is made.
+	Standbys []StandbyNode
 }
 
 // Publish asks for a new publication.
@@ -88,6 +90,13 @@ const (
 	EventDemand                         // Track, Layers: how many layers of Participant's publication, from the lowest, are of use to anybody
 	EventRecording                      // Recording: the conference is recorded from now on, or no more; Participant is empty
 	EventData                           // Data: a data channel of Participant was closed by the server
+	// EventExported is emitted by every successful Export: earlier events of the conference are
+	// reflected in the Handover, later ones are not. Participant is empty.
+	EventExported
+	// EventChanged says that a new Export is due although no other event may say so: a transport has
+	// new keys, credentials, streams or a new path, or a stream has used a quarter of its lease. It is
+	// emitted at most once after each Export. Participant is empty.
+	EventChanged
 )
 
 // Event is something that happened in a conference. Events of one conference come in order.

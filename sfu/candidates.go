@@ -9,6 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
+// basePreference is the local preference of the node's best candidate.
+const basePreference = 32768
+
+// hostPriority returns the priority of a host candidate of component 1 (RFC 8445 §5.1.2.1).
+func hostPriority(preference int) uint32 { return 126<<24 | uint32(preference)<<8 | 255 }
+
 // candidates lists what clients are offered: public addresses first, then the machine's own, IPv6 before IPv4 (RFC 8421 §4), loopback
 // only if there is nothing else; behind them the same by TCP; above all of them the standbys (decision 3: a client keeps a pair of
 // higher priority alive without using it).
@@ -40,16 +46,13 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 			return
 		}
 		seen[a] = true
-		// RFC 8445 §5.1.2.1: type preference 126 of host candidates, component 1.
-		prio := uint32(126)<<24 | uint32(preference)<<8 | 255
-		out = append(out, transport.Candidate{Addr: a, Priority: prio, Standby: standby, Foundation: fmt.Sprint(len(out) + 1)})
+		out = append(out, transport.Candidate{Addr: a, Priority: hostPriority(preference), Standby: standby, Foundation: fmt.Sprint(len(out) + 1)})
 	}
-	const base = 32768
 	for i, a := range own {
-		add(a, base-i, false)
+		add(a, basePreference-i, false)
 	}
 	for i, a := range cfg.Standby {
-		add(a, base+1+i, true)
+		add(a, basePreference+1+i, true)
 	}
 	for i, a := range own {
 		if cfg.StreamPort == 0 {

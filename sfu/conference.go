@@ -28,6 +28,9 @@ func (c *Conference) Join(ctx context.Context, opts JoinOptions) (*Endpoint, err
 		return nil, err
 	}
 	defer conf.leave()
+	if err := conf.succession.applyJoin(opts.Standbys); err != nil {
+		return nil, err
+	}
 	e, err := conf.join(opts)
 	if err != nil {
 		return nil, err
@@ -72,18 +75,19 @@ type conference struct {
 	passThrough bool // see passthrough.go
 
 	recording  *record.Recording // nil: nobody records
-	recordedBy string            // who began the last one
+	recordedAs RecordOptions     // of the last one
 
 	away bool // another node has it: this one stands by for it, or has given it up. Nothing is said of it here.
 
-	copies uint64 // written for other nodes
-	over   bool   // it is in the node's table no more
+	succession succession
+	standby    *Standby // not nil: the conference only holds the id for this standby, and has no endpoints
+	over       bool     // it is in the node's table no more
 }
 
 func newConference(n *Node, id string) *conference {
 	return &conference{
 		node: n, id: id, endpoints: make(map[ParticipantID]*endpoint), publications: make(map[TrackID]*publication),
-		speakers: make(map[uint64]*endpoint), cast: newCast(n), data: n.data.Room(id),
+		speakers: make(map[uint64]*endpoint), cast: newCast(n), data: n.data.Room(id), succession: succession{ranking: &ranking{}},
 	}
 }
 
@@ -157,6 +161,7 @@ type publication struct {
 	mirrors   map[*shard]*mirrored
 	fares     *sent // nil: that is not known
 
+	index int    // in the track table of the last Export
 	mark  uint64 // of the choice that it is in (cast)
 	rests bool   // … as one that rests
 }
@@ -188,7 +193,7 @@ func (c *conference) admit(id ParticipantID, label string, passThrough bool, beg
 	c.speakerN++
 	e := &endpoint{
 		conf: c, id: id, label: label, state: StateConnecting, ssrcs: make(map[uint32]bool), speakerID: c.speakerN,
-		fingerprint: c.node.fingerprint, videos: c.node.cfg.Videos,
+		fingerprint: c.node.fingerprint, videos: c.node.cfg.Videos, iceOffer: iceOffer{ranking: c.succession.ranking},
 	}
 	if err := begin(e); err != nil {
 		for _, p := range e.own {
@@ -215,6 +220,13 @@ func (c *conference) remove(e *endpoint) {
 
 func (c *conference) close() {
 	c.stopRecording(record.Emptied)
+	if c.standby != nil {
+		c.standby.discard()
+	}
+	for _, e := range c.endpoints { // or every departure would rearrange the slots of the others
+		clear(e.wants[:])
+		clear(e.ready[:])
+	}
 	for _, e := range c.endpoints {
 		e.close()
 	}
@@ -381,7 +393,8 @@ type SlotInfo struct {
 // SentLayers says what is sent of a picture: which simulcast stream, and up to which of its own layers, each from 0.
 type SentLayers struct{ Stream, Spatial, Temporal int }
 
-// Conferences describes every conference, in the order of their ids.
+// Conferences describes the conferences that this node serves, in the order of their ids. Standby
+// and frozen conferences are left out.
 func (n *Node) Conferences(ctx context.Context) ([]ConferenceInfo, error) {
 	var out []ConferenceInfo
 	for _, c := range n.live() {
@@ -389,6 +402,10 @@ func (n *Node) Conferences(ctx context.Context) ([]ConferenceInfo, error) {
 			return nil, err
 		}
 		c.mu.Lock()
+		if c.away {
+			c.mu.Unlock()
+			continue
+		}
 		info, err := c.info()
 		c.mu.Unlock()
 		if err != nil {

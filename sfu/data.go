@@ -74,7 +74,8 @@ func (e *endpoint) closeData() {
 // not handed over. The section is out of use from the next offer on.
 func (e *endpoint) loseData() {
 	for _, s := range e.sections {
-		if s.data {
+		if s.data && !s.lost {
+			s.lost = true
 			e.conf.node.dataClosed(e.conf.id, data.Closed{Member: string(e.id), Reason: data.Moved})
 			e.dirty = true
 			e.offer()

@@ -266,11 +266,12 @@ type endpoint struct {
 	number      int
 	outstanding bool
 	dirty       bool        // there is more to offer
-	restart     bool        // with new credentials
 	offered     int         // sections in the outstanding offer
 	fingerprint Fingerprint // of the certificate that the client has met; it stays when another node goes on
 	remote      transport.RemoteParams
 	ssrcs       map[uint32]bool
+
+	iceOffer
 }
 
 // section is one m-line. Its direction never changes: it receives one source, or is a slot.
@@ -280,6 +281,7 @@ type section struct {
 	source Source       // receiving
 	pub    *publication // receiving; nil: inactive
 	data   bool         // for data channels; it has no kind
+	lost   bool         // for data channels: they ended with a takeover, and the client has been told
 	agreed bool         // the client has answered it
 	later  bool         // receiving: pub came after the outstanding offer, whose answer does not speak of it; a slot: its SSRC did
 
@@ -373,7 +375,9 @@ func (e *endpoint) close() {
 		s.shows = nil
 	}
 	e.shard.post(func(now int64) {
-		e.peer.Close(now)
+		if e.peer != nil { // nil after a failed takeover
+			e.peer.Close(now)
+		}
 		e.sess.Close()
 	})
 	e.conf.node.displace(e)

@@ -39,14 +39,19 @@ func (f *fixture) takeIn(t *testing.T, b []byte) {
 	t.Helper()
 	s, err := f.node.Import(t.Context(), sfu.NewHandover(b))
 	if err == nil {
-		err = s.Close(t.Context())
-	} else if errors.Is(err, sfu.ErrState) {
-		err = nil
+		var endpoints map[sfu.ParticipantID]*sfu.Endpoint
+		if endpoints, err = s.Activate(t.Context()); errors.Is(err, sfu.ErrConflict) { // ICE-only
+			err = s.Close(t.Context())
+		}
+		for _, e := range endpoints {
+			_ = e.Close() // never fails
+		}
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, sfu.ErrState) {
 		t.Fatal(err)
 	}
-	if st, err := f.node.Stats(t.Context()); err != nil || st.Endpoints != 0 || st.Conferences != 0 || st.BuffersInUse != 0 {
+	st, err := f.node.Stats(t.Context())
+	if err != nil || st.Endpoints+st.Conferences+st.StandbyEndpoints+st.StandbyConferences+st.BuffersInUse != 0 {
 		t.Fatalf("left behind: %+v, %v", st, err)
 	}
 }
@@ -59,12 +64,12 @@ func TestHandoverWithAWrongByte(t *testing.T) {
 		step = 29
 	}
 	places := []int{-1}
-	for i := range whole { // of the one track that is shown in a slot: where it is published, shown and wanted
+	for i := range whole { // of the one track that is shown in a slot: in the track table and as a publication
 		if bytes.HasPrefix(whole[i:], []byte(shown)) {
 			places = append(places, i)
 		}
 	}
-	if len(places) != 4 {
+	if len(places) != 3 {
 		t.Fatalf("the track stands at %v", places[1:])
 	}
 	for _, p := range places {

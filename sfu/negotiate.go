@@ -17,7 +17,7 @@ func (e *endpoint) offer() {
 		return
 	}
 	if e.restart {
-		e.restart = false
+		e.restart, e.settled, e.ranking = false, false, e.conf.succession.ranking
 		if !e.remote.Fingerprint.IsZero() { // before the first answer there is nothing to restart
 			_ = e.shard.call(func(int64) error { // only a shard that has ended fails
 				e.local = e.sess.Restart()
@@ -30,7 +30,7 @@ func (e *endpoint) offer() {
 	e.offered = len(e.sections)
 	o := &Offer{
 		Number:      e.number,
-		ICE:         ICEParams{Ufrag: e.local.Ufrag, Pwd: e.local.Pwd, Candidates: e.conf.node.Candidates()},
+		ICE:         e.ice(),
 		Fingerprint: e.fingerprint,
 	}
 	for _, sec := range e.sections {

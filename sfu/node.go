@@ -76,7 +76,7 @@ type Config struct {
 	// OnlyPublic leaves the machine's own addresses out of the offers.
 	OnlyPublic bool
 	// Standby are the media ports of nodes that may take sessions over, next one first. They are offered above this node's own
-	// candidates and not nominated.
+	// candidates and not nominated. Conference.SetStandbys does the same for one conference.
 	Standby []netip.AddrPort
 	// NodeID and Secret are shared knowledge of a cluster: which node a session began on, and the key that tells its own user
 	// name fragments from garbage. A zero Secret is replaced by a random one.
@@ -106,6 +106,7 @@ type Config struct {
 	// for a program on the sockets that needs no privilege.
 	Steering func([]*udp.Socket) Steering
 	// MaxSessions bounds the endpoints of the node (0: 4096), MaxEndpoints those of one conference (0: 500).
+	// Standby sessions do not count and have a limit of four times MaxSessions. A takeover is never refused.
 	MaxSessions, MaxEndpoints int
 	// Buffers bounds the packet buffers of a shard (0: 65536, 128 MiB when all are in use).
 	Buffers int
@@ -182,8 +183,8 @@ type Node struct {
 	conferences map[string]*conference
 	sessions    int
 	loads       []load
-	sampled     []int64 // how long each shard had worked …
-	sampledAt   int64   // … at this time
+	sampled     busySample
+	standbys    standbyCount
 	placement   Placement
 	closed      bool
 
@@ -223,7 +224,7 @@ func (n *Node) start(group []*udp.Socket) error {
 	if err := n.listenUDP(group); err != nil {
 		return fmt.Errorf("sfu: open media port: %w", err)
 	}
-	n.loads, n.sampled = make([]load, len(n.shards)), make([]int64, len(n.shards))
+	n.loads, n.sampled.busy, n.standbys.sessions = make([]load, len(n.shards)), make([]int64, len(n.shards)), make([]int, len(n.shards))
 	for _, s := range n.shards {
 		s.in, s.out = make([]*forward.Link, len(n.shards)), make([]*forward.Link, len(n.shards))
 	}
@@ -240,7 +241,7 @@ func (n *Node) start(group []*udp.Socket) error {
 	if err != nil {
 		return err
 	}
-	n.propose(cands)
+	storeCandidates(n, cands)
 	cert, err := handshake.NewCertificate()
 	if err != nil {
 		return fmt.Errorf("sfu: %w", err)
@@ -312,13 +313,13 @@ func (n *Node) Candidates() []Candidate {
 	at, now := n.lookedAt.Load(), n.now()
 	if (at == 0 || now-at >= int64(time.Second)) && n.lookedAt.CompareAndSwap(at, now) {
 		if cands, err := candidates(&n.cfg, n.LocalAddr()); err == nil { // else what was there may come back
-			n.propose(cands)
+			storeCandidates(n, cands)
 		}
 	}
 	return *n.candidates.Load()
 }
 
-func (n *Node) propose(cands []transport.Candidate) {
+func storeCandidates(n *Node, cands []transport.Candidate) {
 	out := make([]Candidate, len(cands))
 	for i, c := range cands {
 		out[i] = Candidate{Addr: c.Addr, Priority: c.Priority, Foundation: c.Foundation, TCP: c.TCP}
@@ -416,7 +417,7 @@ func (n *Node) enter(ctx context.Context, id string, wanted bool) (*conference, 
 
 // leave gives the conference's lock back, and ends the conference if nobody is left in it.
 func (c *conference) leave() {
-	if len(c.endpoints) == 0 && c.bridge == nil && !c.over {
+	if len(c.endpoints) == 0 && c.standby == nil && c.bridge == nil && !c.over {
 		c.stopRecording(record.Emptied)
 		c.over = true
 		c.node.mu.Lock()

@@ -24,6 +24,7 @@ type notice struct {
 	top    int
 	moved  *endpoint // its transport is in another state: to
 	to     State
+	dirty  *conference // it needs a new checkpoint
 	levels []level
 	now    int64
 }
@@ -104,6 +105,13 @@ func (s *shard) State(p *forward.Peer, st transport.State) {
 	s.node.notices.put(notice{moved: p.User.(*endpoint), to: st})
 }
 
+// Changed implements transport.Watcher.
+func (s *shard) Changed(sess *transport.Session) {
+	if p, ok := sess.User.(*forward.Peer); ok {
+		s.node.notices.put(notice{dirty: p.User.(*endpoint).conf})
+	}
+}
+
 // listen handles notices until there are no more to come. While somebody speaks it also looks at the time: silence comes without a
 // packet.
 func (n *Node) listen() {
@@ -141,6 +149,8 @@ func (n *Node) handle(x *notice, talking map[*conference]struct{}) {
 		x.live.owner.conf.wentLive(x.live)
 	case x.wanted != nil:
 		x.wanted.owner.conf.demanded(x.wanted, x.top)
+	case x.dirty != nil:
+		emitChanged(x.dirty)
 	case x.moved != nil:
 		x.moved.conf.moved(x.moved, x.to)
 	}

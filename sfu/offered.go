@@ -40,6 +40,8 @@ type OfferedJoin struct {
 	Offer       ClientOffer
 	// Sources is, by section, what the client sends in it. A section without a source is a slot, if the client would receive in it.
 	Sources []Source
+	// Standbys, unless nil, is applied as by Conference.SetStandbys before the answer is made.
+	Standbys []StandbyNode
 }
 
 // JoinOffered adds an endpoint for a client that offers, and returns the answer. Sections that are of no use are rejected in it.
@@ -49,6 +51,9 @@ func (c *Conference) JoinOffered(ctx context.Context, o OfferedJoin) (*Endpoint,
 		return nil, nil, err
 	}
 	defer conf.leave()
+	if err := conf.succession.applyJoin(o.Standbys); err != nil {
+		return nil, nil, err
+	}
 	a := newAnswering(&o)
 	e, err := conf.admit(o.Participant, o.Label, false, a.begin)
 	if err != nil {
@@ -78,7 +83,7 @@ func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, 
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)
 		}
-		e.remote = remote
+		e.remote, e.ranking = remote, e.conf.succession.ranking
 		out = e.ice()
 		return nil
 	})
@@ -87,7 +92,7 @@ func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, 
 
 // ice is what the client needs to reach the endpoint.
 func (e *endpoint) ice() ICEParams {
-	return ICEParams{Ufrag: e.local.Ufrag, Pwd: e.local.Pwd, Candidates: e.conf.node.Candidates()}
+	return ICEParams{Ufrag: e.local.Ufrag, Pwd: e.local.Pwd, Candidates: e.ranking.candidates(e.conf.node)}
 }
 
 // answering is an offer on its way to an answer.

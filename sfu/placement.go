@@ -2,6 +2,7 @@ package sfu
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -67,6 +68,104 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 // sampleEvery is how often the threads' work is looked at, in nanoseconds, while there is anybody to place.
 const sampleEvery = int64(1e9)
 
+// busySample is how long each shard had worked at one moment, in nanoseconds.
+type busySample struct {
+	busy []int64
+	at   int64
+}
+
+// sampleLoads updates the utilization of the shards if it is due. The caller holds n.mu.
+func sampleLoads(n *Node, now int64) {
+	span := now - n.sampled.at
+	if span < sampleEvery {
+		return
+	}
+	for i, s := range n.shards {
+		b := s.busy(now)
+		n.loads[i].busy = float64(b-n.sampled.busy[i]) / float64(span)
+		n.sampled.busy[i] = b
+	}
+	n.sampled.at = now
+}
+
+// Load is what a node has to do.
+type Load struct {
+	// Utilization is the share of time that the media threads spent working, from 0 to 1: the mean over
+	// the threads and over the time between the last two samples, which are at least a second apart.
+	Utilization float64
+	// Conferences and Sessions count what the node serves, without standbys.
+	Conferences, Sessions int
+	// StandbyConferences and StandbySessions count what it stands by for, with or without keys.
+	StandbyConferences, StandbySessions int
+}
+
+// Load returns the node's load without involving the media threads.
+func (n *Node) Load() Load {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	sampleLoads(n, n.now())
+	l := Load{Conferences: len(n.conferences) - n.standbys.conferences, Sessions: n.sessions, StandbyConferences: n.standbys.conferences}
+	for i := range n.loads {
+		l.Utilization += min(max(n.loads[i].busy, 0), 1) / float64(len(n.loads))
+		l.StandbySessions += n.standbys.sessions[i]
+	}
+	return l
+}
+
+// standbyFactor times MaxSessions bounds the standby sessions of a node. Every session of a cluster has
+// up to three standbys.
+const standbyFactor = 4
+
+// standbyCount counts what a node stands by for.
+type standbyCount struct {
+	conferences int
+	sessions    []int // by shard
+}
+
+// placeStandby chooses the shard of a standby session, which it keeps after a takeover. on counts the
+// conference's sessions on each shard.
+func placeStandby(n *Node, id transport.SessionID, on []int) (*shard, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	loads, total := slices.Clone(n.loads), 0
+	for i, k := range n.standbys.sessions {
+		loads[i].sessions += k
+		total += k
+	}
+	if total/standbyFactor >= n.cfg.MaxSessions {
+		return nil, fmt.Errorf("sfu: standby: %w", transport.ErrTooManySessions)
+	}
+	i := choose(loads, on, n.cfg.Together, new(Placement))
+	if !n.places.enter(id, n.shards[i]) {
+		return nil, fmt.Errorf("sfu: standby: %w", transport.ErrDuplicate)
+	}
+	n.standbys.sessions[i]++
+	on[i]++
+	return n.shards[i], nil
+}
+
+// releaseStandby ends the account of a standby session, which is counted as live if it was promoted.
+func releaseStandby(s *shard, id transport.SessionID, promoted bool) {
+	n := s.node
+	if !promoted {
+		n.places.remove(id)
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.standbys.sessions[s.index]--
+	if promoted {
+		n.sessions++
+		n.loads[s.index].sessions++
+	}
+}
+
+// countStandbyConference adds delta to the number of standby conferences.
+func countStandbyConference(n *Node, delta int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.standbys.conferences += delta
+}
+
 // place chooses the shard of an endpoint, for its life.
 func (n *Node) place(e *endpoint) error {
 	on := make([]int, len(n.shards))
@@ -79,14 +178,7 @@ func (n *Node) place(e *endpoint) error {
 	if n.sessions >= n.cfg.MaxSessions {
 		return fmt.Errorf("sfu: %w", transport.ErrTooManySessions)
 	}
-	if span := now - n.sampledAt; span >= sampleEvery {
-		for i, s := range n.shards {
-			b := s.busy(now)
-			n.loads[i].busy = float64(b-n.sampled[i]) / float64(span)
-			n.sampled[i] = b
-		}
-		n.sampledAt = now
-	}
+	sampleLoads(n, now)
 	i := choose(n.loads, on, n.cfg.Together, &n.placement)
 	if !n.places.enter(e.session, n.shards[i]) { // on two shards, it would use every index twice
 		return fmt.Errorf("sfu: %w", transport.ErrDuplicate)

@@ -35,7 +35,7 @@ func (c *Conference) StartRecording(ctx context.Context, o RecordOptions) (Recor
 		return Recording{}, err
 	}
 	defer conf.leave()
-	return conf.record(o)
+	return conf.record(o, nil)
 }
 
 // StopRecording ends the recording and returns when it is on disk.
@@ -49,7 +49,7 @@ func (c *Conference) StopRecording(ctx context.Context) (Recording, error) {
 		conf.leave()
 		return Recording{}, ErrNotRecording
 	}
-	by := conf.recordedBy
+	by := conf.recordedAs.By
 	conf.stopRecording(record.Stopped)
 	conf.leave()
 	select {
@@ -70,7 +70,7 @@ func (c *Conference) Recording(ctx context.Context) (Recording, error) {
 	if conf.recording == nil {
 		return Recording{}, ErrNotRecording
 	}
-	return recordingState(conf.recording, conf.recordedBy, true), nil
+	return recordingState(conf.recording, conf.recordedAs.By, true), nil
 }
 
 func recordingState(r *record.Recording, by string, active bool) Recording {
@@ -79,7 +79,7 @@ func recordingState(r *record.Recording, by string, active bool) Recording {
 }
 
 // record begins to record, from the next packet of every track on.
-func (c *conference) record(o RecordOptions) (Recording, error) {
+func (c *conference) record(o RecordOptions, after *record.Predecessor) (Recording, error) {
 	switch {
 	case c.node.cfg.Recorder == nil:
 		return Recording{}, ErrNoRecorder
@@ -88,20 +88,30 @@ func (c *conference) record(o RecordOptions) (Recording, error) {
 	case c.recording != nil:
 		return Recording{}, ErrRecording
 	}
-	r, err := c.node.cfg.Recorder.Start(record.Options{Conference: c.id, By: o.By, Encrypted: o.Encrypted, Owner: recordingOwner{c}})
+	r, err := c.node.cfg.Recorder.Start(record.Options{Conference: c.id, By: o.By, Encrypted: o.Encrypted, Owner: recordingOwner{c}, Continues: after})
 	if errors.Is(err, record.ErrNoRoom) {
 		return Recording{}, fmt.Errorf("%w: %w", ErrTooMany, err)
 	}
 	if err != nil {
 		return Recording{}, fmt.Errorf("sfu: %w", err)
 	}
-	c.recording, c.recordedBy = r, o.By
+	c.recording, c.recordedAs = r, o
 	for _, p := range c.publications {
 		c.tap(p)
 	}
 	state := recordingState(r, o.By, true)
 	c.emit(Event{Type: EventRecording, Recording: &state})
 	return state, nil
+}
+
+// continueRecording starts a recording in place of the one that the previous owner made. If that is
+// impossible, EventRecording says that the recording has ended.
+func continueRecording(c *conference, was *recordingHandover) {
+	after := &record.Predecessor{ID: was.ID, CheckpointAt: time.Unix(0, was.CheckpointAt)}
+	if _, err := c.record(was.RecordOptions, after); err != nil {
+		c.node.log.Warn("recording not continued after takeover", "conference", c.id, "recording", was.ID, "error", err)
+		c.emit(Event{Type: EventRecording, Recording: &Recording{ID: was.ID, By: was.By, Reason: string(record.Moved)}})
+	}
 }
 
 // tap has a publication recorded, if the conference is and there is something to record yet.
@@ -155,7 +165,7 @@ func (c *conference) stopRecording(why record.Reason) {
 	})
 	c.bridge.untap()
 	r.Finish(why)
-	state := recordingState(r, c.recordedBy, false)
+	state := recordingState(r, c.recordedAs.By, false)
 	state.Reason = string(why)
 	c.emit(Event{Type: EventRecording, Recording: &state})
 }

@@ -63,8 +63,9 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 		return err
 	}
 	tc := transport.Config{
-		Node: cfg.NodeID, Secret: cfg.Secret, Candidates: cands, Pool: s.pool, MaxSessions: cfg.MaxSessions, Rand: rand.Reader,
-		Neighbours: &neighbours{shard: s, known: newRows()},
+		Node: cfg.NodeID, Secret: cfg.Secret, Candidates: cands, Pool: s.pool, Rand: rand.Reader, Watcher: s,
+		MaxSessions: math.MaxInt, // the node enforces its limits
+		Neighbours:  &neighbours{shard: s, known: newRows()},
 	}
 	var out transport.Output = s.sock
 	if s.node.carried != nil {

@@ -22,6 +22,9 @@ type Stats struct {
 	Placement    Placement          `metric:"placement"`
 	Steered      int                `metric:"steered" help:"Client addresses whose datagrams the kernel steers to their shard."`
 	Shards       []ShardStats       `metric:"shards" label:"shard"`
+
+	StandbyConferences int `metric:"standby_conferences" help:"Conferences of other nodes for which this node is a standby."`
+	StandbyEndpoints   int `metric:"standby_endpoints" help:"Media endpoints of other nodes for which this node is a standby."`
 }
 
 // ShardStats are the figures of one shard.
@@ -66,10 +69,12 @@ func (n *Node) Stats(ctx context.Context) (Stats, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	st.Conferences, st.Endpoints, st.Placement = len(n.conferences), n.sessions, n.placement
+	st.Conferences, st.Endpoints, st.Placement = len(n.conferences)-n.standbys.conferences, n.sessions, n.placement
+	st.StandbyConferences = n.standbys.conferences
 	st.Steered = int(n.steered.Load())
 	for i, l := range n.loads {
 		st.Shards[i].Sessions = l.sessions
+		st.StandbyEndpoints += n.standbys.sessions[i]
 	}
 	return st, nil
 }

@@ -27,6 +27,7 @@ type Context struct {
 
 	// Who else has the state. It is of this Context alone, and so in no copy.
 	lease uint64 // indices left to a stream that the last copy does not have; 0: there is no copy
+	due   bool   // a stream has used a quarter of the last copy's lease
 	given bool   // another Context goes on: this one never seals again
 
 	// Receiver.
@@ -155,6 +156,9 @@ func (c *Context) SealRTP(s *Stream, index uint64, dst, payload []byte) ([]byte,
 	}
 	// Marked first: whatever happens below, the index is gone.
 	s.used.mark(index)
+	if index+c.lease-c.lease/4 >= s.granted {
+		c.due = true
+	}
 	if index > s.limit {
 		return nil, ErrLease
 	}

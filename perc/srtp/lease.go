@@ -12,7 +12,7 @@ func (c *Context) Lease(n uint64) {
 		c.given = true
 		return
 	}
-	c.lease = min(n, maxIndex)
+	c.lease, c.due = min(n, maxIndex), false
 	c.rtcpGranted = min(c.rtcpNext+c.lease-1, maxRTCPIndex)
 	c.rtcpLimit = min(c.rtcpLimit, c.rtcpGranted)
 	for _, s := range c.streams.values {
@@ -24,6 +24,9 @@ func (c *Context) Lease(n uint64) {
 	}
 }
 
+// CopyDue reports whether a stream has used a quarter of the lease since the last call of Lease.
+func (c *Context) CopyDue() bool { return c.due }
+
 // Renew says that whoever stands by has taken the last copy in place of all earlier ones.
 func (c *Context) Renew() {
 	c.rtcpLimit = c.rtcpGranted
@@ -34,7 +37,7 @@ func (c *Context) Renew() {
 
 // Release says that nobody can go on by any copy: there is no limit until the next one.
 func (c *Context) Release() {
-	c.lease = 0
+	c.lease, c.due = 0, false
 	c.rtcpLimit, c.rtcpGranted = maxRTCPIndex, maxRTCPIndex
 	for _, s := range c.streams.values {
 		s.limit, s.granted = math.MaxUint64, math.MaxUint64

@@ -446,7 +446,7 @@ func (l *Leg) beyondRepair(number int64) *Layer {
 func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool {
 	r := l.peer.router
 	sp := l.num.find(number)
-	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil {
+	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil || l.repair.Spent() {
 		return false
 	}
 	buf := sp.layer.ring.Get(number - sp.offset)

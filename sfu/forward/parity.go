@@ -106,7 +106,7 @@ func (l *Leg) protect(header, payload []byte, now int64) bool {
 func (l *Leg) sendParity(now int64) {
 	p := l.peer
 	for payload := range l.parity.group.Drain {
-		if !p.ready() || !l.needsParity(now) || p.out.est.Congested() || !p.out.parity.take(rtp.FixedHeaderLen+len(payload), now) {
+		if !p.ready() || l.parity.stream.Spent() || !l.needsParity(now) || p.out.est.Congested() || !p.out.parity.take(rtp.FixedHeaderLen+len(payload), now) {
 			p.router.Counters.ParityDropped++
 			continue
 		}

@@ -36,6 +36,7 @@ type Peer struct {
 	reportAt     int64
 	greetAt      int64 // when its legs begin, once it has connected
 	out          sender
+	skips        skips
 	turns        turns // while a Flush is under way
 
 	timer    int // place in the router's heap, -1: not in it
@@ -146,6 +147,7 @@ func (p *Peer) inbound(h *rtp.Header) *inbound {
 	} else {
 		l.bind(h.SSRC)
 	}
+	transport.ReportChange(p.sess) // the publisher soon stops sending the MID and RID of this stream
 	*in = inbound{ssrc: h.SSRC, repair: repair, layer: l}
 	return in
 }
@@ -298,6 +300,7 @@ func (p *Peer) tick(now int64) int64 {
 	next = min(next, p.pump(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
 	if p.reportAt <= now {
 		p.reportAt = transport.Coarse(now + reportInterval - transport.Grain/2)
+		padIdleStreams(p, now)
 		if !p.sendReports(now) {
 			p.reportAt = now + reportInterval - now%reportInterval // all who have nothing to say wake the thread together
 		}

@@ -290,6 +290,9 @@ func (l *Leg) probe(id bwe.ProbeID, now int64) bool {
 func (l *Leg) pad(id bwe.ProbeID, now int64) bool {
 	m, stream, ssrc, number := l.codecs[0], l.repair, l.rtx, int64(0)
 	payloadType := m.RTX
+	if l.stream.Spent() || payloadType != 0 && l.repair.Spent() {
+		return false
+	}
 	if payloadType != 0 {
 		l.repairSeq++
 		number = l.repairSeq

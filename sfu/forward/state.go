@@ -5,6 +5,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/plain"
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/layer"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 )
@@ -18,6 +19,8 @@ type PeerState struct {
 	Extensions   Extensions
 	ByStream     bool // it tells of arrivals by stream
 	Inbound      []InboundState
+	Estimate     uint64 // of the downlink in bit/s; 0: unknown
+	Skips        uint8  // takeovers that have skipped a lease, saturating
 }
 
 // InboundState says which layer a stream belongs to.
@@ -54,6 +57,11 @@ type LayerState struct {
 	Reception []byte // as package rtcp writes it
 	Structure []byte // as package layer does
 	Age       int64  // nanoseconds since the last packet, -1: there was none
+
+	// What layer selection needs to keep its choice.
+	pixels     uint32
+	metered    bool
+	rate, mean [maxSpatial][maxTemporal]uint32
 }
 
 // LegState is the state of a Leg.
@@ -93,6 +101,10 @@ func (s *PeerState) Code(c *plain.Coder) {
 			plain.List(c, &i.RIDs, plain.Text[string])
 		}
 	})
+	if !c.Before(12) {
+		plain.Int(c, &s.Estimate)
+		plain.Int(c, &s.Skips)
+	}
 }
 
 // Code describes the state to a Coder.
@@ -113,6 +125,17 @@ func (s *TrackState) Code(c *plain.Coder) {
 		c.Blob(&l.Reception)
 		c.Blob(&l.Structure)
 		plain.Int(c, &l.Age)
+		if c.Before(12) {
+			return
+		}
+		plain.Int(c, &l.pixels)
+		c.Bool(&l.metered)
+		for i := range l.rate {
+			for j := range l.rate[i] {
+				plain.Int(c, &l.rate[i][j])
+				plain.Int(c, &l.mean[i][j])
+			}
+		}
 	})
 	if len(s.Layers) == 0 || len(s.Layers) > MaxLayers {
 		c.Fail()
@@ -171,6 +194,8 @@ func since(age, now int64) int64 {
 // State returns the peer's state.
 func (p *Peer) State() PeerState {
 	s := PeerState{LocalSSRC: p.localSSRC, CNAME: p.cname, TransportSeq: p.transportSeq, Extensions: p.ext, ByStream: p.stream}
+	s.Estimate, s.Skips = p.Estimate(), p.skips.count
+	s.Inbound = slices.Grow(s.Inbound, len(p.in))
 	for _, in := range p.in {
 		t := in.layer.track
 		is := InboundState{SSRC: in.ssrc, Repair: in.repair, MID: t.up.mid, Layer: in.layer.index}
@@ -183,9 +208,13 @@ func (p *Peer) State() PeerState {
 }
 
 // Restore sets the state of a new Peer whose tracks are restored already, in any order. The transport-wide numbers go on skip further,
-// as the SRTP indices do.
+// as the SRTP indices do. The bandwidth estimate starts below the last one, because the path is a new one.
 func (p *Peer) Restore(s PeerState, skip uint16) bool {
 	p.transportSeq, p.ext, p.stream = s.TransportSeq+skip, s.Extensions, s.ByStream
+	p.skips = restoreSkips(s.Skips, skip != 0)
+	if s.Estimate != 0 {
+		p.out.est = bwe.New(bwe.Config{Start: max(s.Estimate/100*restoredPercent, min(s.Estimate, startRate))})
+	}
 	for _, in := range s.Inbound {
 		at := slices.IndexFunc(p.tracks, func(t *Track) bool { return t.up.mid == in.MID })
 		var l *Layer
@@ -216,6 +245,7 @@ func (t *Track) State(now int64) TrackState {
 	for _, l := range t.layers {
 		s.Layers = append(s.Layers, LayerState{
 			Bound: l.bound, SSRC: l.ssrc, RTX: l.rtx, Reception: l.reception.AppendState(nil, now), Structure: l.parser.State(), Age: age(l.lastAt, now),
+			pixels: l.pixels, metered: l.meter.known, rate: l.meter.rate, mean: l.meter.mean,
 		})
 	}
 	return s
@@ -236,15 +266,13 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 			continue
 		}
 		l := t.layers[i]
-		l.bind(ls.SSRC)
-		t.sizes = i + 1
+		l.restore(&ls, now)
 		rc, rest, err := rtcp.RestoreReception(ls.Reception, now)
 		if err != nil || len(rest) > 0 {
 			t.Close(now)
 			return nil, false
 		}
-		l.reception, l.rtx, l.lastAt = rc, ls.RTX, since(ls.Age, now)
-		l.parser.Restore(ls.Structure)
+		l.reception, l.rtx = rc, ls.RTX
 		if l.nack != nil && rc.Started {
 			// What the other node still missed is asked for anew, and what it missed since with the next packet.
 			for ext := max(rc.Base, rc.Highest-nackLookback); ext <= rc.Highest; ext++ {
@@ -255,6 +283,25 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 		}
 	}
 	return t, true
+}
+
+// restore binds the layer to its stream and sets what is known of the stream's structure and bitrate.
+func (l *Layer) restore(s *LayerState, now int64) {
+	l.bind(s.SSRC)
+	l.track.sizes = l.index + 1
+	l.lastAt, l.pixels = since(s.Age, now), s.pixels
+	l.parser.Restore(s.Structure)
+	l.meter = meter{known: s.metered, rate: s.rate, mean: s.mean}
+}
+
+// Resume restores the mirror's layers from the publisher's state, so that restored legs keep their
+// layer and need no key frame.
+func (m *Mirror) Resume(s *TrackState, now int64) {
+	for i := range s.Layers[:min(len(s.Layers), len(m.track.layers))] {
+		if s.Layers[i].Bound {
+			m.track.layers[i].restore(&s.Layers[i], now)
+		}
+	}
 }
 
 // State returns the leg's state.

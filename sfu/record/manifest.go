@@ -40,6 +40,16 @@ type Manifest struct {
 	UpdatedAt  time.Time     `json:"updated_at"`
 	EndedAt    *time.Time    `json:"ended_at,omitempty"`
 	Tracks     []*TrackEntry `json:"tracks"`
+
+	Continues *Continuation `json:"continues,omitempty"`
+}
+
+// Continuation links a recording to the one that it continues after a takeover or an upgrade.
+type Continuation struct {
+	// ID names the earlier recording, which is on the node that made it.
+	ID string `json:"id"`
+	// GapSeconds is the time from the last checkpoint of that node to the start of this recording.
+	GapSeconds float64 `json:"gap_seconds"`
 }
 
 // TrackEntry describes one publication.

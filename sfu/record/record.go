@@ -141,6 +141,13 @@ type Options struct {
 	By         string // who asked for it
 	Encrypted  bool   // every track is end-to-end encrypted, whatever its publisher declares
 	Owner      Owner
+	Continues  *Predecessor // nil unless the conference was taken over while it was recorded
+}
+
+// Predecessor is the recording that the previous owner of a conference made.
+type Predecessor struct {
+	ID           string
+	CheckpointAt time.Time // when it was last known to run, by that node's clock
 }
 
 // Start begins a recording without tracks.
@@ -163,6 +170,9 @@ func (r *Recorder) Start(o Options) (*Recording, error) {
 			Version: manifestVersion, ID: id, Conference: o.Conference, By: o.By,
 			State: StateRecording, StartedAt: now, UpdatedAt: now, Tracks: []*TrackEntry{},
 		},
+	}
+	if p := o.Continues; p != nil {
+		rec.manifest.Continues = &Continuation{ID: p.ID, GapSeconds: seconds(max(0, int64(now.Sub(p.CheckpointAt))))}
 	}
 	if err := os.Mkdir(rec.dir, 0o700); err != nil {
 		return nil, fmt.Errorf("record: %w", err)

@@ -34,7 +34,7 @@ const (
 // or being checked.
 func (s *Session) trigger(i int, now int64) {
 	p := &s.paths[i]
-	if !p.used || p.inherited || p.valid || p.tx.kind != txNone {
+	if !p.used || p.inherited || p.valid || p.tx.kind != txNone || s.silent {
 		return
 	}
 	s.begin(i, txCheck, firstRetry, now)

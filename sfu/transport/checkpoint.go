@@ -88,24 +88,41 @@ const (
 // Checkpoint writes the session down, and leaves it lease more packets of each stream: whoever restores it skips as many. With 0 it
 // sends no media any more.
 func (s *Session) Checkpoint(now int64, lease uint64) Checkpoint {
-	b := make([]byte, 0, 1024)
+	return NewCheckpoint(AppendCheckpoint(make([]byte, 0, 1024), s, now, lease))
+}
+
+// appendCredentials appends the part of a checkpoint that precedes the paths.
+func appendCredentials(b []byte, s *Session, nomination uint32, silence int64) []byte {
+	s.reported = false
 	b = append(b, checkpointVersion)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.id))
 	b = append(b, byte(s.state), s.role.flags())
-	b = binary.BigEndian.AppendUint32(b, s.nomination)
-	b = appendAge(b, now, s.heard)
+	b = binary.BigEndian.AppendUint32(b, nomination)
+	b = appendAge(b, silence, 0)
 	b = append(b, byte(s.fingerprint.hash))
 	b = append(b, s.fingerprint.sum[:fingerprintHashes[s.fingerprint.hash].size]...)
-
-	if s.previous.used {
-		b = append(b, 2)
-		b = s.current.append(b)
-		b = s.previous.append(b)
-	} else {
-		b = append(b, 1)
-		b = s.current.append(b)
+	if !s.previous.used {
+		return s.current.append(append(b, 1))
 	}
+	return s.previous.append(s.current.append(append(b, 2)))
+}
 
+// AppendICECheckpoint appends a checkpoint without SRTP keys, which is all that a [Standby] needs to
+// keep a candidate pair valid. It sets no lease, and its bytes change only with the credentials,
+// the state or the selected path.
+func AppendICECheckpoint(b []byte, s *Session) []byte {
+	b = appendCredentials(b, s, 0, 0)
+	if s.selected < 0 || s.paths[s.selected].addr.Way != udp.Wire {
+		return append(b, 0, noPath, 0)
+	}
+	p := &s.paths[s.selected]
+	stable := path{addr: udp.Path{Remote: p.addr.Remote}, generation: p.generation}
+	return append(stable.append(append(b, 1, 0), 0), 0)
+}
+
+// AppendCheckpoint is Session.Checkpoint into a buffer of the caller, who must wipe it.
+func AppendCheckpoint(b []byte, s *Session, now int64, lease uint64) []byte {
+	b = appendCredentials(b, s, s.nomination, now-s.heard)
 	count, selected := len(b), byte(noPath)
 	b = append(b, 0, noPath)
 	for i := range s.paths {
@@ -127,7 +144,7 @@ func (s *Session) Checkpoint(now int64, lease uint64) Checkpoint {
 		b = s.recv.AppendState(b)
 		s.send.Lease(lease)
 	}
-	return NewCheckpoint(b)
+	return b
 }
 
 // Restore makes a standby from a checkpoint: a session that answers checks and makes
@@ -167,18 +184,38 @@ func (s *Session) Update(c Checkpoint, skip uint64, now int64) error {
 	if s.mode != modeStandby || s.over() {
 		return ErrNotStandby
 	}
-	n, err := s.mux.decode(c.Expose(), skip)
+	n, err := decodeUpdate(s, c, skip)
 	if err != nil {
-		s.mux.counters.BadCheckpoints++
 		return err
 	}
-	if n.id != s.id {
+	applyUpdate(s, n, now)
+	return nil
+}
+
+// decodeUpdate decodes a later checkpoint of s.
+func decodeUpdate(s *Session, c Checkpoint, skip uint64) (*Session, error) {
+	n, err := s.mux.decode(c.Expose(), skip)
+	if err == nil && n.id != s.id {
 		n.forget()
-		s.mux.counters.BadCheckpoints++
-		return ErrCheckpoint
+		err = ErrCheckpoint
 	}
+	if err != nil {
+		s.mux.counters.BadCheckpoints++
+		return nil, err
+	}
+	return n, nil
+}
+
+// applyUpdate moves the decoded checkpoint n into the standby s.
+func applyUpdate(s, n *Session, now int64) {
 	n.standBy()
 	s.forget()
+	for i := range s.paths { // two successive owners may have given one number to different credentials
+		p := &s.paths[i]
+		if was, is := s.generationOf(p), n.generationOf(p); p.used && was != nil && is != nil && was.local != is.local {
+			s.dropPath(i)
+		}
+	}
 	s.fingerprint, s.nomination, s.role = n.fingerprint, n.nomination, n.role
 	s.current, s.previous = n.current, n.previous
 	if n.send != nil {
@@ -189,7 +226,6 @@ func (s *Session) Update(c Checkpoint, skip uint64, now int64) error {
 		s.trigger(i, now) // the answer may have come since
 	}
 	s.settle(now)
-	return nil
 }
 
 // mergePaths replaces the inherited paths and drops those whose credentials are gone.

@@ -46,6 +46,8 @@ type Config struct {
 	Neighbours Neighbours
 	// Relay takes what is TURN on this port; nil means that there is none.
 	Relay Relay
+	// Watcher is told when a session needs a new checkpoint; it may be nil.
+	Watcher Watcher
 	// Rand is the source of passwords, transaction ids and jitter; nil means
 	// crypto/rand.
 	Rand io.Reader
@@ -111,6 +113,10 @@ type Handler interface {
 	// State is called after each change of the session's state.
 	State(s *Session, st State, now int64)
 }
+
+// Watcher is told, on the shard's thread, that a session has changed so much that a standby needs a
+// new checkpoint. It is called at most once between two checkpoints and must not call the session.
+type Watcher interface{ Changed(s *Session) }
 
 // Handshaker runs DTLS handshakes somewhere else. None of its methods may block.
 // Results come back on the shard's thread through HandshakePacket, HandshakeDone,

@@ -7,9 +7,9 @@
 //
 // Guarantees:
 //   - The server is a full ICE agent, is always controlling (RFC 8445 §6.1.1), and never uses a
-//     client's candidates. It sends nothing to an address from which it has not received an
-//     authenticated Binding request. The only exception is the rate-limited response to a Binding
-//     request without USERNAME.
+//     client's candidates. It sends nothing to an address from which neither it nor the session's
+//     previous owner has received an authenticated Binding request. The only exception is the
+//     rate-limited response to a Binding request without USERNAME.
 //   - Media is sent only on the nominated path, and only while the peer consents (RFC 7675).
 //   - Receiving and sending RTP does not allocate. The package has no locks, goroutines, clock
 //     access or logging: time is passed in as monotonic nanoseconds, and events are counted.

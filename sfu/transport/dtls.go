@@ -40,6 +40,10 @@ func (m *Mux) dtls(d *udp.Datagram, now int64) {
 		m.counters.DTLSUnexpected++
 		return
 	}
+	if s.keyless {
+		s.fail(now)
+		return
+	}
 	if s.handshake == handshakeNone {
 		if !isClientHello(d.Data) || s.send != nil {
 			// A restored session has its keys and no association.
@@ -145,6 +149,7 @@ func (m *Mux) HandshakeDone(id SessionID, k Keys, now int64) {
 	m.counters.HandshakesDone++
 	s.handshake = handshakeDone
 	s.setContexts(send, recv)
+	ReportChange(s)
 	s.settle(now)
 }
 

@@ -71,6 +71,14 @@ func (m *Mux) request(d *udp.Datagram, msg *stun.Message, now int64) {
 		return
 	}
 	m.counters.Requests++
+	switch {
+	case s.keyless:
+		s.fail(now)
+		return
+	case s.silent:
+		recordCheck(s, d.Path, g, msg, now)
+		return
+	}
 	if unknown := msg.UnknownRequired(m.unknown[:0]); len(unknown) > 0 {
 		m.counters.UnknownAttribute++
 		m.refuseUnknown(d, msg, unknown, g.localKey)

@@ -141,6 +141,9 @@ func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) er
 	}
 	m.reserved = nil
 	sealed, err := s.send.SealRTP(st, index, hdr, payload)
+	if s.send.CopyDue() {
+		ReportChange(s)
+	}
 	if err != nil {
 		m.countSealError(err)
 		return err

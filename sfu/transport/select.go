@@ -102,6 +102,7 @@ func (s *Session) suspect(p, q *path, now int64) bool {
 func (s *Session) selectPath(i int, now int64) {
 	if s.selected != i {
 		s.mux.counters.PathChanges++
+		ReportChange(s)
 	}
 	s.selected = i
 	if s.paths[i].generation != s.current.number {

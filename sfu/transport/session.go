@@ -44,13 +44,14 @@ type Session struct {
 	paths      [MaxPaths]path
 	selected   int    // where media goes; -1 for nowhere
 	nominating int    // whose nomination is on its way; -1 for none
-	inherited  int    // the selected path of the node this standby stands by for; -1
 	nomination uint32 // last nomination value used
 	selectedAt int64  // when the current generation got its first selected path
 	newPaths   bucket
 	role       role
 	seeksSince int64 // when it began to look for a way, with these credentials; 0: it does not
 	unsettled  bool  // counted in Mux.unsettled
+
+	replication
 
 	// DTLS.
 	fingerprint Fingerprint
@@ -96,14 +97,14 @@ type generation struct {
 
 func newSession(m *Mux, id SessionID) *Session {
 	return &Session{
-		mux:        m,
-		id:         id,
-		deadline:   Never,
-		selected:   -1,
-		nominating: -1,
-		inherited:  -1,
-		lastDTLS:   -1,
-		newPaths:   bucket{cost: newPathCost, burst: 2 * MaxPaths * newPathCost},
+		mux:         m,
+		id:          id,
+		deadline:    Never,
+		selected:    -1,
+		nominating:  -1,
+		replication: replication{inherited: -1},
+		lastDTLS:    -1,
+		newPaths:    bucket{cost: newPathCost, burst: 2 * MaxPaths * newPathCost},
 	}
 }
 
@@ -160,6 +161,7 @@ func (s *Session) SetRemote(p RemoteParams, now int64) error {
 	if g.remoteKey == nil {
 		g.setRemote(p.Ufrag, p.Pwd)
 		s.seeksSince = 0
+		ReportChange(s)
 		for i := range s.paths {
 			s.trigger(i, now)
 		}

@@ -1,0 +1,109 @@
+package forward
+
+import (
+	"math"
+
+	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/sfu/layer"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
+
+// restoredPercent is the share of the last bandwidth estimate with which a restored peer starts.
+const restoredPercent = 70
+
+// Every takeover after a failure advances each stream by a lease. On an idle stream (a free slot,
+// RTX, FEC) the receiver does not see these steps, and once they add up to 2^15 it infers a wrong
+// rollover counter and can never decrypt the stream again (RFC 3711 §3.3.1). From the padAfter-th
+// takeover on, idle streams therefore get a padding packet with each of the next padRounds reports.
+const (
+	padAfter  = 3
+	padRounds = 3
+	padIdle   = 500 * millisecond
+)
+
+// skips tracks the leases that a peer's streams have skipped.
+type skips struct {
+	count  uint8
+	rounds uint8 // of padding that are still to be sent
+}
+
+// restoreSkips continues the count of the previous owner.
+func restoreSkips(count uint8, skipped bool) skips {
+	s := skips{count: count}
+	if skipped && count < math.MaxUint8 {
+		s.count++
+	}
+	if s.count >= padAfter {
+		s.rounds = padRounds
+	}
+	return s
+}
+
+// padIdleStreams sends one round of padding, if one is due.
+func padIdleStreams(p *Peer, now int64) {
+	if p.skips.rounds == 0 || !p.ready() {
+		return
+	}
+	p.skips.rounds--
+	for _, l := range p.legs {
+		if !l.Usable() || l.stream == nil && !l.open() {
+			continue
+		}
+		m := l.codecs[0]
+		if l.track != nil {
+			if sent, ok := l.codec(l.track.codec); ok {
+				m = sent
+			}
+		}
+		if (l.lastAt == 0 || now-l.lastAt > padIdle) && l.waits == 0 && !l.stream.Spent() {
+			sendPadding(l, l.stream, m.PayloadType, l.num.insert(), now)
+		}
+		if l.repair != nil && m.RTX != 0 && !l.repair.Spent() {
+			l.repairSeq++
+			sendPadding(l, l.repair, m.RTX, l.repairSeq, now)
+		}
+		if l.fec == 0 || m.FEC == 0 {
+			continue
+		}
+		if fec, err := p.sess.Stream(l.fec, uint64(l.paritySeq)); err == nil && !fec.Spent() {
+			l.paritySeq++
+			sendPadding(l, fec, m.FEC, l.paritySeq, now)
+		}
+	}
+}
+
+// sendPadding sends a packet without payload on one of the leg's streams (RFC 3550 §5.1).
+func sendPadding(l *Leg, s *transport.Stream, payloadType uint8, index, now int64) {
+	empty := packet{h: rtp.Header{Padding: true}}
+	hdr := l.peer.sess.ReserveRTP(maxHeader + 1)[:0]
+	hdr = l.appendHeader(hdr, &empty, payloadType, s.SSRC(), uint16(index), l.lastTS, layer.Stamp{}, now)
+	if l.peer.sess.SendRTP(s, uint64(index), hdr, []byte{1}) != nil {
+		l.peer.router.Counters.SendErrors++
+		return
+	}
+	l.peer.transmitted(s.SSRC(), index, len(hdr)+1, bwe.NoProbe, now)
+}
+
+// RestoreView sets the view of a restored leg. Unlike SetView it leaves the choice of layers alone,
+// which needs all legs of the peer.
+func RestoreView(l *Leg, v View) { l.view = v }
+
+// ResumeLegs is called for each restored peer once all sessions of its conference are active. If
+// sequence numbers were skipped, it requests a key frame of every layer that p receives, repeatedly
+// until it arrives: a receiver cannot repair so long a gap.
+func ResumeLegs(p *Peer, skipped bool, now int64) {
+	for _, l := range p.legs {
+		if l.kind != rtp.KindVideo || l.track == nil {
+			continue
+		}
+		if l.track.lowerAt == 0 {
+			l.track.review(now)
+		}
+		if from := l.num.layer; from != nil && skipped {
+			from.wantKey(now)
+		} else {
+			l.askKey(now)
+		}
+	}
+}

@@ -1,0 +1,301 @@
+package sfu
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
+
+// takeover builds a live conference from a Handover and the sessions of its standby. Its methods run
+// under the conference's lock.
+type takeover struct {
+	conf  *conference
+	state *conferenceState
+	of    map[*endpoint]*restoring
+	order []*endpoint // as in state
+
+	tracks     map[*publication]*forward.TrackState
+	sameSocket bool         // this process has inherited the media port of the frozen owner
+	relays     []netip.Addr // addresses of the previous owner, whose TURN allocations end with it
+}
+
+// restoring is an endpoint during a takeover.
+type restoring struct {
+	state   *endpointState
+	standby *transport.Standby
+	shown   []*mirrored // by m-section; nil where nothing is sent
+	follows bool        // the client is expected to follow the nomination
+	failed  bool
+}
+
+// run makes the conference live. If it fails, the caller closes the conference, which has sent no
+// media.
+func (t *takeover) run(sessions map[transport.SessionID]*standbySession) error {
+	c, st := t.conf, t.state
+	own := ownAddresses(c.node)
+	t.sameSocket = st.Lease == 0 && sameAddresses(own, st.Origin)
+	for _, a := range st.Origin {
+		if !slices.ContainsFunc(own, func(o netip.AddrPort) bool { return o.Addr() == a.Addr() }) {
+			t.relays = append(t.relays, a.Addr())
+		}
+	}
+	t.of, t.tracks = make(map[*endpoint]*restoring), make(map[*publication]*forward.TrackState)
+	c.speakerN = st.SpeakerN
+	for i := range st.Endpoints {
+		t.addEndpoint(&st.Endpoints[i], sessions[st.Endpoints[i].Session])
+	}
+	for _, e := range t.order {
+		for _, v := range t.of[e].state.Views {
+			e.view(View{Track: st.Tracks[v.Track], Width: v.Width, Height: v.Height, Pinned: v.Pinned})
+		}
+	}
+	if err := t.startMedia(); err != nil {
+		return err
+	}
+	c.away = false
+	t.restoreSubscriptions()
+	t.announce(own)
+	return nil
+}
+
+// addEndpoint makes the control state of an endpoint, which has been validated.
+func (t *takeover) addEndpoint(es *endpointState, ss *standbySession) {
+	c := t.conf
+	e := &endpoint{
+		conf: c, id: es.ID, label: es.Label, shard: ss.shard, session: es.Session, sess: ss.ice.Session(), state: es.State,
+		speakerID: es.SpeakerID, answers: es.Answers, number: es.Number, outstanding: es.Outstanding, dirty: es.Dirty,
+		offered: es.Offered, fingerprint: es.Certificate, videos: es.Videos, ssrcs: map[uint32]bool{es.Peer.LocalSSRC: true},
+		restored: true, moved: true, iceOffer: iceOffer{restart: es.Restart, ranking: &t.state.Rankings[es.Ranking]},
+	}
+	e.remote, _ = es.remoteParams()
+	for i := range es.Own {
+		ps := &es.Own[i]
+		p := &publication{
+			id: ps.ID, owner: e, source: ps.Source, simulcast: ps.Simulcast, encrypted: ps.Encrypted, muted: ps.Muted, live: ps.Track.Live,
+			levels: ps.Source == Microphone && es.Peer.Extensions.AudioLevel != 0,
+		}
+		for _, name := range ps.Codecs {
+			k, _ := codecByName(name)
+			p.codecs = append(p.codecs, k)
+		}
+		e.own, c.publications[p.id], t.tracks[p] = append(e.own, p), p, &ps.Track
+	}
+	var pairs [Video + 1]int
+	sections := make([]section, len(es.Sections))
+	for i := range es.Sections {
+		x, s := &es.Sections[i], &sections[i]
+		*s = section{mid: x.MID, kind: x.Kind, data: x.Kind == 0, lost: x.Lost, source: x.Source, agreed: x.Agreed, later: x.Later, slot: x.Slot}
+		if x.Slot {
+			s.pair, s.ssrc, s.rtx, s.fec, s.codecs = pairs[x.Kind], x.Leg.SSRC, x.Leg.RTX, x.Leg.FEC, x.Leg.Codecs
+			pairs[x.Kind]++
+			e.ssrcs[s.ssrc], e.ssrcs[s.rtx], e.ssrcs[s.fec] = true, true, true
+		} else if x.Own >= 0 {
+			s.pub = e.own[x.Own]
+			s.pub.section = s
+		}
+		e.sections = append(e.sections, s)
+	}
+	c.endpoints[e.id], c.speakers[e.speakerID] = e, e
+	c.seat(e, es.Circle)
+	t.of[e], t.order = &restoring{state: es, standby: ss.ice}, append(t.order, e)
+}
+
+// shardFunc runs on the thread of s with the endpoints that live there.
+type shardFunc = func(s *shard, es []*endpoint, now int64) error
+
+// startMedia restores tracks and legs and activates the sessions. Each step is complete on all shards
+// before the next begins, so that no packet arrives before its legs exist. A conference on a single
+// shard needs only one round trip to its thread.
+func (t *takeover) startMedia() error {
+	steps := func(onShards func(shardFunc) error) error {
+		if err := onShards(t.restorePeers); err != nil {
+			return err
+		}
+		t.bindSlots()
+		for _, f := range []shardFunc{t.restoreLegs, t.activateSessions, t.requestKeyFrames} {
+			if err := onShards(f); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if len(t.order) == 0 || slices.ContainsFunc(t.order, func(e *endpoint) bool { return e.shard != t.order[0].shard }) {
+		return steps(t.conf.shards)
+	}
+	s := t.order[0].shard
+	return s.call(func(now int64) error {
+		return steps(func(f shardFunc) error { return f(s, t.order, now) })
+	})
+}
+
+// restorePeers loads the keys and restores what the endpoints publish.
+func (t *takeover) restorePeers(s *shard, es []*endpoint, now int64) error {
+	for _, e := range es {
+		r := t.of[e]
+		e.peer = s.router.NewPeer(e.sess, r.state.Peer.LocalSSRC, r.state.Peer.CNAME, e)
+		if err := r.standby.Load(transport.NewCheckpoint(r.state.Transport), t.state.Lease, now); err != nil {
+			return fmt.Errorf("%w: %w", ErrState, err)
+		}
+		e.local = e.sess.Local()
+		for i, p := range e.own {
+			if !r.state.Own[i].Open {
+				continue
+			}
+			cfg := forward.TrackConfig{User: p}
+			if p.source == Microphone {
+				cfg.Speaker, cfg.SpeakerID = newEar(s, t.conf), e.speakerID
+			}
+			var ok bool
+			if p.media, ok = e.peer.RestoreTrack(r.state.Own[i].Track, cfg, now); !ok {
+				return fmt.Errorf("%w: track %s", ErrState, p.id)
+			}
+		}
+		if !e.peer.Restore(r.state.Peer, uint16(t.state.Lease)) {
+			return fmt.Errorf("%w: streams of participant %s", ErrState, e.id)
+		}
+	}
+	return nil
+}
+
+// bindSlots binds the slots to their publications, through mirrors where those are on other shards.
+func (t *takeover) bindSlots() {
+	c := t.conf
+	for _, e := range t.order {
+		for _, p := range e.own {
+			if p.media != nil {
+				c.enter(p)
+			}
+		}
+		r := t.of[e]
+		r.shown = make([]*mirrored, len(e.sections))
+		for i, s := range e.sections {
+			x := &r.state.Sections[i]
+			if !s.slot || x.Shows < 0 {
+				continue
+			}
+			if p := c.publications[t.state.Tracks[x.Shows]]; p != nil && p.media != nil {
+				if s.shows, s.rests = p, x.Rests; !s.rests {
+					r.shown[i] = p.reach(e.shard)
+				}
+			}
+		}
+	}
+}
+
+// restoreLegs makes the legs of the slots.
+func (t *takeover) restoreLegs(_ *shard, es []*endpoint, now int64) error {
+	resumed := make(map[*mirrored]bool)
+	for _, e := range es {
+		r := t.of[e]
+		for i, s := range e.sections {
+			if !s.slot {
+				continue
+			}
+			var track *forward.Track
+			if m := r.shown[i]; m != nil {
+				if track = m.track; m.mirror != nil && !resumed[m] {
+					resumed[m] = true
+					m.mirror.Resume(t.tracks[s.shows], now)
+				}
+			}
+			s.leg = e.peer.RestoreLeg(r.state.Sections[i].Leg, track, int64(t.state.Lease), now)
+			if track != nil {
+				forward.RestoreView(s.leg, e.viewOf(s.shows))
+			}
+		}
+	}
+	return nil
+}
+
+// activateSessions nominates the pairs that the clients keep with this node.
+func (t *takeover) activateSessions(_ *shard, es []*endpoint, now int64) error {
+	for _, e := range es {
+		r := t.of[e]
+		r.follows = r.standby.Activate(t.sameSocket, now) && !slices.Contains(t.relays, r.standby.Client().Addr())
+		r.failed = e.sess.State() >= StateFailed
+	}
+	return nil
+}
+
+// requestKeyFrames asks for key frames if sequence numbers were skipped, and has the layers reviewed.
+func (t *takeover) requestKeyFrames(_ *shard, es []*endpoint, now int64) error {
+	for _, e := range es {
+		forward.ResumeLegs(e.peer, t.state.Lease > 0, now)
+	}
+	return nil
+}
+
+// restoreSubscriptions restores the subscriptions and the order of the last speakers.
+func (t *takeover) restoreSubscriptions() {
+	c := t.conf
+	tracks := make([]*publication, len(t.state.Tracks))
+	for i, id := range t.state.Tracks {
+		tracks[i] = c.publications[id]
+	}
+	for _, e := range t.order {
+		es := t.of[e].state
+		for _, i := range es.Wants {
+			if p := tracks[i]; p != nil && p.owner != e {
+				e.want(p)
+			}
+		}
+		if es.Stage > 0 {
+			e.circle.stage = append(e.circle.stage, e)
+		}
+	}
+	for _, g := range c.circles {
+		slices.SortFunc(g.stage, func(a, b *endpoint) int { return t.of[a].state.Stage - t.of[b].state.Stage })
+	}
+}
+
+// announce repeats what the previous owner may not have delivered, and restarts ICE for the clients
+// that cannot follow.
+func (t *takeover) announce(own []netip.AddrPort) {
+	c, st := t.conf, t.state
+	list := &st.Rankings[st.Standbys]
+	c.succession.ranking = list
+	if next := list.advance(own); next != nil && !t.sameSocket {
+		c.succession.ranking = &ranking{Successors: next.Successors}
+	}
+	for _, e := range t.order {
+		r := t.of[e]
+		if r.failed {
+			continue
+		}
+		if !t.sameSocket {
+			if e.ranking = e.ranking.advance(own); e.ranking == nil {
+				e.ranking = &ranking{}
+				r.follows = r.follows && len(list.Successors) == 0 // else this node is offered by Config.Standby
+			}
+		}
+		for _, p := range e.own {
+			if p.simulcast && p.media != nil {
+				c.emit(Event{Participant: e.id, Type: EventDemand, Track: p.id, Layers: len(t.tracks[p].Layers)})
+			}
+		}
+		e.emitSlots()
+		if !r.follows && !e.answers {
+			e.restart, e.dirty = true, true
+		}
+		e.loseData()
+		e.offer()
+	}
+	if st.Recording.ID != "" {
+		continueRecording(c, &st.Recording)
+	}
+}
+
+// codecByName finds a codec that this node offers.
+func codecByName(name string) (Codec, bool) {
+	for _, list := range [][]Codec{audioCodecs, videoCodecs} {
+		for _, c := range list {
+			if c.Name == name {
+				return c, true
+			}
+		}
+	}
+	return Codec{}, false
+}

@@ -1,0 +1,213 @@
+package transport
+
+import (
+	"net/netip"
+
+	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/internal/udp"
+)
+
+// replication is the part of a session that concerns its copies on other nodes.
+type replication struct {
+	inherited int  // the owner's selected path, on a standby; -1 for none
+	silent    bool // a standby that records checks without answering them
+	keyless   bool // taken over without SRTP keys: it fails as soon as the client is heard
+	reported  bool // the Watcher has been told since the last checkpoint
+}
+
+// ReportChange tells the Watcher that s needs a new checkpoint, unless it already knows.
+func ReportChange(s *Session) {
+	if w := s.mux.cfg.Watcher; w != nil && !s.reported {
+		s.reported = true
+		w.Changed(s)
+	}
+}
+
+// Settled reports whether s has selected a path under its current ICE credentials.
+func Settled(s *Session) bool {
+	return s.selected >= 0 && s.paths[s.selected].generation == s.current.number
+}
+
+// Standby keeps a candidate pair between this node and the client of another node's session valid,
+// so that this node can take the session over by a nomination. It holds no SRTP keys before Load.
+//
+// The standby's candidate has a higher priority than the owner's. It therefore answers no check
+// before the owner has connected, since Chromium would send its ClientHello here, and none of a
+// client in the controlling role, which would nominate it.
+type Standby struct {
+	s     *Session
+	owner ownerPath
+}
+
+// ownerPath is the path that the owner of a session has selected.
+type ownerPath struct {
+	connected  bool
+	addr       udp.Path // zero if there is none, or if it does not use the owner's UDP socket
+	generation uint8
+	priority   uint32 // of the client's candidate
+}
+
+// NewStandby makes a standby from a checkpoint, with or without keys. It refuses a session that is
+// already in m.
+func NewStandby(m *Mux, c Checkpoint, now int64) (*Standby, error) {
+	m.now = now
+	s, err := m.decode(c.Expose(), 0)
+	if err != nil {
+		m.counters.BadCheckpoints++
+		return nil, err
+	}
+	b := &Standby{s: s}
+	b.noteOwner(s)
+	s.forget()
+	s.standBy()
+	if _, err := m.admit(s); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// noteOwner reads the owner's state from a decoded checkpoint.
+func (b *Standby) noteOwner(n *Session) {
+	b.owner = ownerPath{connected: n.state != StateConnecting}
+	if n.selected >= 0 {
+		p := &n.paths[n.selected]
+		b.owner.addr, b.owner.generation, b.owner.priority = p.addr, p.generation, p.remote
+	}
+	b.s.silent = !b.owner.connected || n.role.yielded
+}
+
+// Session returns the session, which is closed to end the standby.
+func (b *Standby) Session() *Session { return b.s }
+
+// Update applies a later checkpoint and discards its keys. Validated paths stay.
+func (b *Standby) Update(c Checkpoint, now int64) error {
+	err := b.Load(c, 0, now)
+	b.s.forget()
+	return err
+}
+
+// Load is Update that keeps the keys, in preparation for Activate. See Mux.Restore for skip.
+func (b *Standby) Load(c Checkpoint, skip uint64, now int64) error {
+	s := b.s
+	s.mux.now = now
+	if s.mode != modeStandby || s.over() {
+		return ErrNotStandby
+	}
+	n, err := decodeUpdate(s, c, skip)
+	if err != nil {
+		return err
+	}
+	b.noteOwner(n)
+	applyUpdate(s, n, now)
+	return nil
+}
+
+// Probe checks the client at the address where the owner reaches it, unless a path is valid. Clients
+// check a candidate only when they learn it, so a node that was restarted or absent must begin. It
+// succeeds unless the client's NAT maps or filters by destination.
+func (b *Standby) Probe(now int64) {
+	s, remote := b.s, b.owner.addr.Remote
+	s.mux.now = now
+	if s.silent || s.over() || !remote.IsValid() || b.owner.generation != s.current.number || s.bestPath(-1, now) >= 0 {
+		return
+	}
+	for i := range s.paths {
+		if p := &s.paths[i]; p.from(b.owner.addr) && p.generation == b.owner.generation {
+			s.trigger(i, now)
+			s.settle(now)
+			return
+		}
+	}
+	if i := s.takePath(udp.Path{Remote: remote}, b.owner.generation, now); i >= 0 {
+		s.paths[i].heard = now - disconnectAfter // any path on which the client is heard is better
+		s.trigger(i, now)
+		s.settle(now)
+	}
+}
+
+// Unreached reports whether the client is connected to the owner over UDP, would follow a nomination,
+// and has no validated pair with this node.
+func (b *Standby) Unreached(now int64) bool {
+	return !b.s.silent && b.owner.addr.Remote.IsValid() && b.s.bestPath(-1, now) < 0
+}
+
+// Client returns the address at which the owner reaches the client over UDP, if it does.
+func (b *Standby) Client() netip.AddrPort { return b.owner.addr.Remote }
+
+// Activate takes the session over after Load. It reports whether the client can be expected to
+// follow; if not, the caller should restart ICE.
+//
+// With sameSocket, this process has inherited the frozen owner's socket and continues on its
+// selected path without a nomination.
+//
+// A session without keys cannot continue, because the DTLS handshake and the certificate are the
+// previous owner's. It fails as soon as its client is known to be there, so that the client rejoins.
+func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
+	s := b.s
+	s.mux.now, s.silent = now, false
+	if s.mode != modeStandby || s.over() {
+		return false
+	}
+	if s.send == nil {
+		s.mode, s.keyless, s.connectBy = modeActive, true, now+s.mux.cfg.ConnectTimeout
+		for i := range s.paths {
+			if s.paths[i].used {
+				s.fail(now)
+			}
+		}
+		s.settle(now)
+		return true
+	}
+	if sameSocket && b.resume(now) {
+		return true
+	}
+	// Firefox selects the nominated pair of the highest priority, whatever the nomination value.
+	best := s.bestPath(-1, now)
+	follows = best >= 0 && b.owner.addr.Remote.IsValid() && (s.paths[best].remote == 0 || s.paths[best].remote >= b.owner.priority)
+	_ = s.Activate(now) // without a path it waits for the client's next check
+	for i := range s.paths {
+		s.trigger(i, now)
+	}
+	s.settle(now)
+	return follows
+}
+
+// resume continues on the owner's selected path.
+func (b *Standby) resume(now int64) bool {
+	s := b.s
+	if !b.owner.addr.Remote.IsValid() {
+		return false
+	}
+	i := s.takePath(b.owner.addr, b.owner.generation, now)
+	if i < 0 {
+		return false
+	}
+	p := &s.paths[i]
+	p.valid, p.named, p.consent, p.heard = true, s.role.yielded, now, now
+	p.remote, p.priority = b.owner.priority, pairPriority(s.mux.localPriority(p.addr), b.owner.priority)
+	p.next, p.patience = now+s.mux.jitter(consentInterval), s.mux.jitter(probeAfter)
+	for j := range s.paths {
+		if s.paths[j].inherited {
+			s.dropPath(j)
+		}
+	}
+	s.mode, s.heard = modeActive, now
+	s.send.Release()
+	s.selectedAt = now - improveWithin // the choice of the path is final
+	s.selectPath(i, now)
+	s.settle(now)
+	return true
+}
+
+// recordCheck notes the path of an authenticated check that a silent standby does not answer. The
+// standby checks that path itself once the owner has connected.
+func recordCheck(s *Session, a udp.Path, g *generation, msg *stun.Message, now int64) {
+	i := s.takePath(a, g.number, now)
+	if i < 0 {
+		return
+	}
+	p := &s.paths[i]
+	p.remote, _ = msg.Priority()
+	p.priority, p.heard = pairPriority(s.mux.localPriority(a), p.remote), now
+	s.settle(now)
+}
