@@ -27,7 +27,7 @@ var Oversized = Exceptions{
 		"kms/keyring.Keyring":              88,
 		"kms/wire.cursor":                  35,
 		"sfu.Node":                         33,
-		"sfu.endpoint":                     45,
+		"sfu.endpoint":                     43,
 		"sfu/bwe.Estimator":                65,
 		"sfu/forward.Leg":                  43,
 		"sfu/forward.Peer":                 55,
