@@ -1,0 +1,239 @@
+package cascade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/sotto-edge/sotto/internal/control/cluster/node"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// edgeConference is an edge's part of a meeting. It executes the owner's commands, one at a time.
+type edgeConference struct {
+	media  *Media
+	id     string
+	bridge *sfu.Bridge
+
+	connections chan edgeConnection
+	ended       chan struct{} // capacity 1; signalled by opEnd
+	closed      chan struct{}
+
+	mu        sync.Mutex // guards what reportEvent uses; only the command handler writes endpoints
+	stream    *stream[report, command]
+	endpoints map[sfu.ParticipantID]*edgeEndpoint
+}
+
+type edgeEndpoint struct {
+	signaling.Endpoint
+	answered int // number of the last offer that was answered
+	// latest has the last event of each type and track, which are repeated to a new owner. Guarded
+	// by the conference's lock.
+	latest []sfu.Event
+}
+
+func newEdgeConference(m *Media, id string, bridge *sfu.Bridge) *edgeConference {
+	return &edgeConference{
+		media: m, id: id, bridge: bridge, endpoints: make(map[sfu.ParticipantID]*edgeEndpoint),
+		connections: make(chan edgeConnection), ended: make(chan struct{}, 1), closed: make(chan struct{}),
+	}
+}
+
+func (c *edgeConference) setStream(s *stream[report, command]) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stream = s
+}
+
+func (c *edgeConference) reportEvent(event sfu.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.endpoints[event.Participant]
+	if e == nil {
+		return
+	}
+	event.Conference = ""
+	e.latest = slices.DeleteFunc(e.latest, func(o sfu.Event) bool { return o.Type == event.Type && o.Track == event.Track })
+	e.latest = append(e.latest, event)
+	c.stream.send(report{Event: &event})
+}
+
+func (c *edgeConference) handleCommand(ctx context.Context, cmd *command) {
+	r := report{Call: cmd.Call}
+	err := c.execute(ctx, cmd, &r)
+	if err == nil && cmd.Op.changesMember() {
+		r.Member = c.describe(cmd.Participant)
+	}
+	if err != nil && !errors.As(err, &r.Error) {
+		c.media.log.Warn("cascade: command failed", "conference", c.id, "operation", cmd.Op, "err", err)
+		r.Error = &wire.Error{Code: wire.Internal, Message: "the media node could not execute the request"}
+	}
+	if cmd.Call != 0 {
+		c.stream.send(r)
+	}
+}
+
+// describe returns a local participant's state, or nil if it has left.
+func (c *edgeConference) describe(id sfu.ParticipantID) *sfu.Member {
+	m, err := c.bridge.Describe(id)
+	if err != nil {
+		return nil
+	}
+	return &m
+}
+
+func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) error {
+	switch cmd.Op {
+	case opAttach:
+		return c.attach(ctx, cmd)
+	case opSet:
+		for _, m := range cmd.Members {
+			if err := c.bridge.Set(m); err != nil {
+				return err
+			}
+			c.media.trunks.require(node.ID(m.Node))
+		}
+		return nil
+	case opRemove:
+		return c.bridge.Remove(cmd.Participant)
+	case opEnd:
+		select {
+		case c.ended <- struct{}{}:
+		default:
+		}
+		return nil
+	case opJoin:
+		return c.join(ctx, cmd)
+	case opClose:
+		c.closeEndpoint(cmd.Participant)
+		return nil
+	}
+	e := c.endpoints[cmd.Participant]
+	if e == nil {
+		return endpointGone()
+	}
+	if cmd.Op == opUnpublish {
+		c.mu.Lock()
+		e.latest = slices.DeleteFunc(e.latest, func(o sfu.Event) bool { return o.Track != "" && o.Track == cmd.Track })
+		c.mu.Unlock()
+	}
+	return e.execute(ctx, cmd, r)
+}
+
+func (e *edgeEndpoint) execute(ctx context.Context, cmd *command, r *report) (err error) {
+	switch {
+	case cmd.Op == opPublish && len(cmd.Publish) == 1:
+		r.Track, err = e.Publish(ctx, cmd.Publish[0])
+		return err
+	case cmd.Op == opUnpublish:
+		return e.Unpublish(ctx, cmd.Track)
+	case cmd.Op == opSubscribe:
+		if err = e.Subscribe(ctx, cmd.Tracks); err != nil {
+			for _, t := range cmd.Tracks { // the owner may not be waiting, and so cannot retry the others
+				_ = e.Subscribe(ctx, []sfu.TrackID{t})
+			}
+		}
+		return err
+	case cmd.Op == opUnsubscribe:
+		return e.Unsubscribe(ctx, cmd.Tracks)
+	case cmd.Op == opSetViews:
+		return e.SetViews(ctx, cmd.Views)
+	case cmd.Op == opSetVideos:
+		return e.SetVideos(ctx, cmd.Number)
+	case cmd.Op == opSetCircle:
+		return e.SetCircle(ctx, cmd.Circle)
+	case cmd.Op == opSetMuted:
+		return e.SetMuted(ctx, cmd.Track, cmd.Muted)
+	case cmd.Op == opAnswer && cmd.Answer != nil:
+		if cmd.Number != 0 && cmd.Number == e.answered {
+			return nil // repeated to a new owner, whose checkpoint preceded it
+		}
+		if err = e.Answer(ctx, cmd.Number, *cmd.Answer); err == nil {
+			e.answered = cmd.Number
+		}
+		return err
+	case cmd.Op == opRestart:
+		return e.Restart(ctx)
+	}
+	return fmt.Errorf("unknown or incomplete operation %q", cmd.Op)
+}
+
+func (c *edgeConference) join(ctx context.Context, cmd *command) (err error) {
+	id, e := cmd.Participant, &edgeEndpoint{}
+	if c.endpoints[id] != nil {
+		return fmt.Errorf("participant %q has already joined", id)
+	}
+	c.mu.Lock()
+	c.endpoints[id] = e // before the first offer is emitted
+	c.mu.Unlock()
+	if e.Endpoint, err = c.media.NodeMedia.Join(ctx, c.id, sfu.JoinOptions{Participant: id, Label: cmd.Label, Publish: cmd.Publish}); err != nil {
+		c.closeEndpoint(id)
+	}
+	return err
+}
+
+func (c *edgeConference) closeEndpoint(id sfu.ParticipantID) {
+	c.mu.Lock()
+	e := c.endpoints[id]
+	delete(c.endpoints, id)
+	c.mu.Unlock()
+	if e != nil && e.Endpoint != nil {
+		_ = e.Close() // it never fails
+	}
+}
+
+// attach starts a session. After a takeover it undoes what the previous owner did after its last
+// checkpoint, of which no client was told, and repeats the events that may have been lost.
+func (c *edgeConference) attach(ctx context.Context, cmd *command) error {
+	remotes, err := c.bridge.Remotes()
+	for _, m := range remotes {
+		if !slices.Contains(cmd.Keep, m.ID) {
+			err = errors.Join(err, c.bridge.Remove(m.ID))
+		}
+	}
+	for _, id := range slices.Collect(maps.Keys(c.endpoints)) {
+		// A participant with unconfirmed changes rejoins: the previous owner had them in its queue.
+		if !slices.ContainsFunc(cmd.Members, func(m sfu.Member) bool { return m.ID == id && !m.Unconfirmed }) {
+			c.closeEndpoint(id)
+		}
+	}
+	for _, m := range cmd.Members {
+		e := c.endpoints[m.ID]
+		if e == nil || e.rollBack(ctx, m) != nil {
+			c.stream.send(report{Event: &sfu.Event{Participant: m.ID, Type: sfu.EventState, State: sfu.StateClosed}})
+			continue
+		}
+		c.stream.send(report{Member: c.describe(m.ID)})
+		c.mu.Lock()
+		for _, event := range e.latest {
+			c.stream.send(report{Event: &event})
+		}
+		c.mu.Unlock()
+	}
+	return err
+}
+
+// rollBack returns the endpoint to the publications and the breakout group of m.
+func (e *edgeEndpoint) rollBack(ctx context.Context, m sfu.Member) error {
+	tracks, err := e.Tracks(ctx)
+	for _, id := range tracks {
+		if i := slices.IndexFunc(m.Tracks, func(t sfu.MemberTrack) bool { return t.ID == id }); i < 0 {
+			err = errors.Join(err, e.Unpublish(ctx, id))
+		} else {
+			err = errors.Join(err, e.SetMuted(ctx, id, m.Tracks[i].Muted))
+		}
+	}
+	return errors.Join(err, e.SetCircle(ctx, m.Circle))
+}
+
+func (c *edgeConference) close() {
+	for _, id := range slices.Collect(maps.Keys(c.endpoints)) {
+		c.closeEndpoint(id)
+	}
+	c.bridge.Close()
+}
