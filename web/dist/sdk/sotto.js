@@ -9000,6 +9000,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 }, xh = class {
 	session;
 	since = Date.now();
+	received = 0;
 	frames;
 	id;
 	waiting = /* @__PURE__ */ new Map();
@@ -9030,7 +9031,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 		try {
 			for (;;) {
 				let e = await this.session.open(await this.frames.expect($m.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), _h));
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), _h));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
@@ -9046,11 +9047,11 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 	async ask(e, t) {
 		let n = Date.now() + gh;
 		for (let r = 0;; r++) {
-			let a = await Ch(n, this.open());
+			let a = await Ch(n, this.open()), o = a.received;
 			try {
 				return await Ch(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
-				if (!t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
+				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
 		}
 	}

@@ -77,6 +77,7 @@ test('a silent service is given up, and a silent line closed', async () => {
 
   await asking.ask({ id: '2', say: 'b' }, false);
   const lines = service.connections.length;
+  expect(lines).toBe(2); // the silent connection was replaced
   await vi.advanceTimersByTimeAsync(50_000);
   await asking.ask({ id: '3', say: 'b' }, false);
   expect(service.connections.length).toBe(lines);

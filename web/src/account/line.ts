@@ -95,6 +95,8 @@ class Frames {
 export class Line {
   readonly session: Session;
   readonly since = Date.now();
+  /** The number of responses so far. */
+  received = 0;
   private readonly frames: Frames;
   private readonly id: Way['id'];
   private readonly waiting = new Map<string, { resolve: (a: Answer) => void; reject: (e: Failure) => void }>();
@@ -139,6 +141,7 @@ export class Line {
         const text = await this.session.open(await this.frames.expect(kind.data));
         const answer = JSON.parse(new TextDecoder().decode(text)) as Answer;
         const id = String(answer[this.id]);
+        this.received++;
         this.waiting.get(id)?.resolve(answer);
         this.waiting.delete(id);
         if (this.waiting.size > 0) continue;
@@ -169,9 +172,12 @@ export class Asking {
     const end = Date.now() + patienceMs;
     for (let tries = 0; ; tries++) {
       const line = await within(end, this.open());
+      const received = line.received;
       try {
         return await within(end, line.ask(typeof question === 'function' ? await question() : question));
       } catch (e) {
+        // A host that has failed does not close its connections. The next request may reach another one.
+        if (e instanceof Failure && e.code === 'network' && line.received === received) line.end(new Failure('interrupted', 'no response'));
         if (!again || tries > 0 || !(e instanceof Failure) || e.code !== 'interrupted') throw e;
       }
     }
