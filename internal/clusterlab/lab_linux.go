@@ -73,6 +73,8 @@ type Lab struct {
 	balancer *balancer  // nil with Config.NoBalancer
 	reaper   *reaper
 	close    func() error
+
+	servicesTOML string // names the databases of the services; empty without Config.Services
 }
 
 // Start starts a lab and returns once every node sees all others. The context limits only the start.
@@ -112,7 +114,10 @@ func (l *Lab) start(ctx context.Context) (err error) {
 	database.Go(func() { databaseErr = l.Database.create(ctx) })
 	err = l.prepareNodes()
 	database.Wait()
-	if err := errors.Join(err, databaseErr); err != nil || l.cfg.Manual {
+	if err = errors.Join(err, databaseErr); err == nil && l.cfg.Services && !l.cfg.Standalone {
+		err = l.configureServices(ctx)
+	}
+	if err != nil || l.cfg.Manual {
 		return err
 	}
 	if l.cfg.Standalone {

@@ -61,7 +61,7 @@ func (l *Lab) AddNode(cfg NodeConfig) (n *Node, err error) {
 	if l.balancer != nil {
 		l.balancer.addBackend(n.HTTPS())
 	}
-	return n, errors.Join(n.Configure(n.formatBaseConfig()), n.Configure(l.cfg.TOML), n.Configure(cfg.TOML))
+	return n, errors.Join(n.Configure(n.formatBaseConfig()), n.Configure(l.servicesTOML), n.Configure(l.cfg.TOML), n.Configure(cfg.TOML))
 }
 
 // connect gives the node its address and ports.
@@ -138,6 +138,11 @@ func (n *Node) Join(ctx context.Context, member *Node) error {
 	}
 	if _, err := n.Ctl(ctx, "cluster", "join", token); err != nil {
 		return err
+	}
+	if n.lab.servicesTOML != "" {
+		if err := n.JoinServices(ctx, member); err != nil {
+			return err
+		}
 	}
 	return n.Start(ctx)
 }
