@@ -44,7 +44,7 @@ type MemberTrack struct {
 // Once the conference has been closed or has left this node, methods return ErrClosed or ErrAway.
 type Bridge struct {
 	conf            *conference // its lock guards the other fields
-	self            string      // name of this node; empty on a standby
+	self            string      // name of this node; empty between a takeover and ResumeBridge
 	instance, epoch uint64
 	remotes         map[ParticipantID]*remoteMember
 	encoded         []byte // cached by encode; nil after a change
@@ -255,19 +255,6 @@ func (b *Bridge) untap() {
 	}
 }
 
-// discard closes the pulls of a standby's conference, whose other state is about to be replaced.
-func (b *Bridge) discard() {
-	if b == nil {
-		return
-	}
-	b.conf.bridge = nil
-	for _, r := range b.remotes {
-		for _, p := range r.pulls {
-			r.proxy.shard.post(p.Close)
-		}
-	}
-}
-
 // bridgeState is a Bridge in a Handover.
 type bridgeState struct {
 	Instance, Epoch uint64
@@ -297,20 +284,18 @@ func (b *Bridge) encode() []byte {
 }
 
 // restoreBridge is the reverse of encode. The local endpoints are restored before it, and their
-// slots after it. Nothing is pulled until ResumeBridge.
-func restoreBridge(c *conference, encoded []byte, tracks map[*publication]*forward.TrackState) error {
-	if len(encoded) == 0 {
-		return nil
-	}
+// slots after it. Nothing is pulled until ResumeBridge. An invalid participant is left out, and
+// rejoins, rather than failing the takeover for all.
+func restoreBridge(c *conference, encoded []byte, tracks map[*publication]*forward.TrackState) {
 	var st bridgeState
-	if err := json.Unmarshal(encoded, &st); err != nil {
-		return fmt.Errorf("%w: %w", ErrState, err)
+	if len(encoded) == 0 || json.Unmarshal(encoded, &st) != nil {
+		return
 	}
 	b := newBridge(c, st.Instance, st.Epoch)
 	c.bridge = b
 	for _, rs := range st.Remotes {
 		if b.validate(&rs.Member) != nil || b.remotes[rs.ID] != nil || c.speakers[rs.SpeakerID] != nil || rs.SpeakerID > c.speakerN {
-			return ErrState
+			continue
 		}
 		r := b.addRemote(&rs.Member, rs.SpeakerID)
 		r.lastOffer = rs.LastOffer
@@ -319,5 +304,4 @@ func restoreBridge(c *conference, encoded []byte, tracks map[*publication]*forwa
 			tracks[p] = &forward.TrackState{} // no stream is known: legs start from a key frame
 		}
 	}
-	return nil
 }

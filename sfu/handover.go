@@ -238,7 +238,7 @@ func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
 		for id, p := range c.publications {
 			p.index, st.Tracks = len(st.Tracks), append(st.Tracks, id)
 		}
-		st.Standbys = st.indexRanking(c.succession.ranking)
+		st.Standbys, st.Bridge = st.indexRanking(c.succession.ranking), c.bridge.encode()
 	}
 	for _, x := range all {
 		st.Sessions = append(st.Sessions, sessionState{Participant: x.e.id, ID: x.e.session, Transport: x.ice})

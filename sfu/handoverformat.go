@@ -44,6 +44,7 @@ type conferenceState struct {
 	Standbys  int       // index in Rankings of the conference's list
 	Tracks    []TrackID // subscriptions, views and slots refer to tracks by their index here
 	Endpoints []endpointState
+	Bridge    []byte // the participants on other nodes; empty unless the conference is cascaded
 }
 
 // sessionState is what every standby knows of a session.
@@ -210,6 +211,7 @@ func (s *conferenceState) code(c *plain.Coder) int {
 	plain.Int(c, &s.Standbys)
 	plain.List(c, &s.Tracks, plain.Text[TrackID])
 	plain.List(c, &s.Endpoints, s.codeEndpoint)
+	c.Blob(&s.Bridge)
 	return version
 }
 

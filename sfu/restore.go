@@ -47,6 +47,7 @@ func (t *takeover) run(sessions map[transport.SessionID]*standbySession) error {
 	for i := range st.Endpoints {
 		t.addEndpoint(&st.Endpoints[i], sessions[st.Endpoints[i].Session])
 	}
+	restoreBridge(c, st.Bridge, t.tracks)
 	for _, e := range t.order {
 		for _, v := range t.of[e].state.Views {
 			e.view(View{Track: st.Tracks[v.Track], Width: v.Width, Height: v.Height, Pinned: v.Pinned})

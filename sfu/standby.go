@@ -64,7 +64,7 @@ func (s *Standby) Update(ctx context.Context, h Handover) error {
 	}
 	defer c.leave()
 	if c.standby != s {
-		if s.sessions == nil || len(c.endpoints) > 0 || c.away {
+		if s.sessions == nil || len(c.endpoints) > 0 || c.bridge != nil || c.away {
 			return fmt.Errorf("%w: the conference is already on this node", ErrConflict)
 		}
 		c.standby, c.away, s.conf = s, true, c
