@@ -69,9 +69,14 @@ test.each([
 });
 
 test('a silent service is given up, and a silent line closed', async () => {
-  const { asking, service } = between((text, session) => (text['say'] === 'a' ? null : echo(text, session)));
+  let ignored = false;
+  const { asking, service } = between((text, session) => {
+    if (text['say'] !== 'a') return echo(text, session);
+    ignored = true;
+    return null;
+  });
   const lost = expect(asking.ask({ id: '1', say: 'a' }, true)).rejects.toMatchObject({ code: 'network' });
-  await vi.waitFor(() => expect(service.connections.length).toBe(1), { timeout: 20_000 });
+  await vi.waitFor(() => expect(ignored).toBe(true), { timeout: 15_000 });
   await vi.advanceTimersByTimeAsync(20_000);
   await lost;
 
