@@ -32,7 +32,10 @@ const (
 	backdating     = 24 * time.Hour // tolerates clock skew
 )
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var (
+	validName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+	validKeyID = regexp.MustCompile(`^[0-9a-f]{32}$`)
+)
 
 // CheckName returns an error if name cannot name a node.
 func CheckName(name node.ID) error {
@@ -53,6 +56,9 @@ func (p Pin) ClusterID() string { return hex.EncodeToString(p[:8]) }
 
 // KeyID identifies the public key of a node. It does not change when the certificate is renewed.
 type KeyID string
+
+// Valid reports whether k has the form of a KeyID.
+func (k KeyID) Valid() bool { return validKeyID.MatchString(string(k)) }
 
 func keyIDOf(key ed25519.PublicKey) KeyID {
 	sum := sha256.Sum256(key)
