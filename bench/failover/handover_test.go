@@ -46,7 +46,7 @@ var screen = client.Publication{Source: wire.Screen}
 var sources = []wire.Source{wire.Microphone, wire.Camera}
 
 func handOver(t *testing.T, mode failover.Mode, silence time.Duration, profile dtls.SRTPProtectionProfile) {
-	m := newMeeting(t)
+	m := newMeeting(t, 2)
 	people := []*person{m.join("ada", profile), m.join("bob", profile)}
 	for i, p := range people {
 		for _, s := range sources {
@@ -63,6 +63,7 @@ func handOver(t *testing.T, mode failover.Mode, silence time.Duration, profile d
 		first, _ := m.lab.Stats(t.Context())
 		return first.Endpoints == 2
 	})
+	m.prepare()
 	offers := m.lab.Offers()
 	var before [2]map[wire.Source]int
 	for i, p := range people {

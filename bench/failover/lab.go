@@ -1,10 +1,10 @@
-// Package failover moves a live meeting between two media nodes, each with its own UDP port, behind
+// Package failover moves a live meeting between media nodes, each with its own UDP port, behind
 // one signaling frontend.
 //
 // It copies the state from the active node to the standby on every change and ten times a second.
 // It guarantees that:
 //   - the standby knows a session before the client gets its first offer;
-//   - a handover never makes a client renegotiate;
+//   - a handover to a node that the clients were offered never makes them renegotiate;
 //   - Close returns after all goroutines have ended.
 //
 // The real signaling service runs in the same process and survives the handover; the loss of
@@ -12,6 +12,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -19,6 +20,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,7 +46,7 @@ const (
 	Crash Mode = "crash"
 )
 
-// ErrDone says that the hand-over has been: there is no third node.
+// ErrDone says that a lab of two nodes has made its only handover.
 var ErrDone = errors.New("failover: handed over already")
 
 // Config is what a Lab is made of. The zero value is on loopback.
@@ -53,27 +55,37 @@ type Config struct {
 	Address netip.Addr
 	// Log hears of both nodes and of the signaling.
 	Log *slog.Logger
+	// Nodes is the number of nodes, from 2 (the default) to 4. More than two form a ring: the next node holds
+	// the keys, the others have ICE-only copies, and a node that has handed over becomes the last standby.
+	Nodes int
 }
 
-// Lab is the two nodes and the front door.
+// Lab is the media nodes and the signaling frontend.
 type Lab struct {
-	first, second *sfu.Node
-	svc           *signaling.Service
-	door          http.Handler
-	log           *slog.Logger
+	ring []*sfu.Node
+	svc  *signaling.Service
+	door http.Handler
+	log  *slog.Logger
 
 	relay  relay
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 	once   sync.Once
 
-	mu       sync.Mutex // of everything below; held while a copy is made and while the conference changes hands
-	over     bool
-	standbys map[string]*sfu.Standby // by conference
-	copied   map[string]time.Time
+	mu       sync.Mutex           // of everything below; held while a copy is made and while the conference changes hands
+	owner    int                  // index in ring
+	over     bool                 // no standby is left
+	replicas map[string]*replicas // by conference
 	seats    map[string]map[sfu.ParticipantID]*seat
 	offers   map[sfu.ParticipantID]int
 	failed   int // copies that did not succeed
+}
+
+// replicas are the copies of one conference, by index in the ring.
+type replicas struct {
+	standbys map[int]*sfu.Standby
+	digests  map[int][32]byte
+	copiedAt time.Time
 }
 
 // Report says what a hand-over did.
@@ -90,7 +102,7 @@ type Report struct {
 	FailedCopies int `json:"failed_copies"`
 }
 
-// New starts both nodes and the signaling. The caller closes the Lab.
+// New starts the nodes and the signaling. The caller closes the Lab.
 func New(cfg Config) (*Lab, error) {
 	if !cfg.Address.IsValid() {
 		cfg.Address = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -98,8 +110,11 @@ func New(cfg Config) (*Lab, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Nodes = cmp.Or(cfg.Nodes, 2); cfg.Nodes < 2 || cfg.Nodes > 4 {
+		return nil, fmt.Errorf("failover: %d nodes, want 2 to 4", cfg.Nodes)
+	}
 	l := &Lab{
-		log: cfg.Log, standbys: make(map[string]*sfu.Standby), copied: make(map[string]time.Time),
+		log: cfg.Log, replicas: make(map[string]*replicas),
 		seats: make(map[string]map[sfu.ParticipantID]*seat), offers: make(map[sfu.ParticipantID]int),
 	}
 	l.relay.init()
@@ -114,8 +129,8 @@ func New(cfg Config) (*Lab, error) {
 		return nil, fmt.Errorf("failover: %w", err)
 	}
 	l.door = ws.New(l.svc, ws.Config{}, cfg.Log)
-	if err := l.nodes(cfg); err != nil {
-		return nil, errors.Join(err, l.svc.Close())
+	if err := l.startNodes(cfg); err != nil {
+		return nil, errors.Join(err, l.svc.Close(), l.closeNodes())
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	l.cancel = cancel
@@ -124,34 +139,60 @@ func New(cfg Config) (*Lab, error) {
 	return l, nil
 }
 
-// nodes opens the standby first: the other one offers its port from the first offer on.
-func (l *Lab) nodes(cfg Config) error {
+// startNodes starts the last node first: of two nodes, the first has the second in its configuration.
+func (l *Lab) startNodes(cfg Config) error {
 	var key [32]byte
 	_, _ = rand.Read(key[:])
 	secret, err := transport.NewUfragKey(key[:])
 	if err != nil {
 		return fmt.Errorf("failover: %w", err)
 	}
-	at := netip.AddrPortFrom(cfg.Address, 0)
-	l.second, err = sfu.NewNode(sfu.Config{NodeID: 2, Secret: secret, Listen: at, Observer: from{l, false}}, cfg.Log)
-	if err != nil {
-		return fmt.Errorf("failover: second node: %w", err)
-	}
-	l.first, err = sfu.NewNode(sfu.Config{
-		NodeID: 1, Secret: secret, Listen: at, Observer: from{l, true}, Standby: []netip.AddrPort{l.second.LocalAddr()},
-	}, cfg.Log)
-	if err != nil {
-		return errors.Join(fmt.Errorf("failover: first node: %w", err), l.second.Close())
+	for i := cfg.Nodes - 1; i >= 0; i-- {
+		c := sfu.Config{NodeID: uint16(i + 1), Secret: secret, Listen: netip.AddrPortFrom(cfg.Address, 0), Observer: from{l, i}}
+		if cfg.Nodes == 2 && i == 0 {
+			c.Standby = []netip.AddrPort{l.ring[0].LocalAddr()}
+		}
+		n, err := sfu.NewNode(c, cfg.Log)
+		if err != nil {
+			return fmt.Errorf("failover: start node %d: %w", i+1, err)
+		}
+		l.ring = slices.Insert(l.ring, 0, n)
 	}
 	return nil
+}
+
+func (l *Lab) closeNodes() (err error) {
+	for _, n := range l.ring {
+		err = errors.Join(err, n.Close())
+	}
+	return err
+}
+
+// successors returns the indices of the standbys in order of succession. The lock is held.
+func (l *Lab) successors() (out []int) {
+	for i := 1; i < len(l.ring) && !l.over; i++ {
+		out = append(out, (l.owner+i)%len(l.ring))
+	}
+	return out
+}
+
+// standbyNodes returns the conferences' list of standbys. The lock is held.
+func (l *Lab) standbyNodes() (out []sfu.StandbyNode) {
+	if len(l.ring) == 2 {
+		return nil
+	}
+	for _, i := range l.successors() {
+		out = append(out, sfu.StandbyNode{ID: fmt.Sprint(i + 1), Addrs: []netip.AddrPort{l.ring[i].LocalAddr()}})
+	}
+	return out
 }
 
 // Handler is the front door: meetings and their WebSocket.
 func (l *Lab) Handler() http.Handler { return l.door }
 
-// Ports returns the media ports of both nodes.
+// Ports returns the media ports of the first two nodes.
 func (l *Lab) Ports() (first, second netip.AddrPort) {
-	return l.first.LocalAddr(), l.second.LocalAddr()
+	return l.ring[0].LocalAddr(), l.ring[1].LocalAddr()
 }
 
 // Offers returns how many offers each participant has got.
@@ -165,18 +206,18 @@ func (l *Lab) Offers() map[string]int {
 	return out
 }
 
-// Stats returns the figures of both nodes; those of a node that has crashed are zero.
+// Stats returns the statistics of the first two nodes; those of a halted node are zero.
 func (l *Lab) Stats(ctx context.Context) (first, second sfu.Stats) {
-	first, _ = l.first.Stats(ctx)
-	second, _ = l.second.Stats(ctx)
+	first, _ = l.ring[0].Stats(ctx)
+	second, _ = l.ring[1].Stats(ctx)
 	return first, second
 }
 
-// Close ends the meeting and both nodes. It may be called twice.
+// Close ends the meeting and all nodes. It may be called twice.
 func (l *Lab) Close() error {
 	var err error
 	l.once.Do(func() {
-		err = errors.Join(l.svc.Close(), l.first.Close(), l.second.Close())
+		err = errors.Join(l.svc.Close(), l.closeNodes())
 		l.cancel()
 		l.relay.close()
 		l.work.Wait()
@@ -184,47 +225,46 @@ func (l *Lab) Close() error {
 	return err
 }
 
-// HandOver moves every conference from the first node to the second. For as long as silence nobody serves in between: a death takes
-// time to notice.
+// HandOver moves every conference to the next node. No node serves for the duration of silence, which
+// stands for the time that it takes to detect a failure.
 func (l *Lab) HandOver(ctx context.Context, mode Mode, silence time.Duration) (Report, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r := Report{Mode: mode, FailedCopies: l.failed, From: l.first.LocalAddr(), To: l.second.LocalAddr()}
+	old, next := l.ring[l.owner], (l.owner+1)%len(l.ring)
+	r := Report{Mode: mode, FailedCopies: l.failed, From: old.LocalAddr(), To: l.ring[next].LocalAddr()}
 	if l.over {
 		return r, ErrDone
 	}
-	l.over = true
+	l.owner, l.over = next, len(l.ring) == 2
 	began := time.Now()
-	if mode == Crash {
-		if err := l.first.Halt(); err != nil {
+	if mode == Crash && l.over {
+		if err := old.Halt(); err != nil {
 			return r, fmt.Errorf("failover: %w", err)
 		}
 	}
-	for name, standby := range l.standbys {
+	for name, rs := range l.replicas {
 		if mode == Crash {
-			r.Age = max(r.Age, began.Sub(l.copied[name]))
+			r.Age = max(r.Age, began.Sub(rs.copiedAt))
+			old.Conference(name).Abandon()
 			continue
 		}
-		h, err := l.first.Conference(name).Export(ctx, sfu.Freeze)
+		h, err := old.Conference(name).Export(ctx, sfu.Freeze)
 		if err != nil {
 			return r, fmt.Errorf("failover: freeze: %w", err)
 		}
-		if err := standby.Update(ctx, h); err != nil {
+		if err := rs.standbys[next].Update(ctx, h); err != nil {
 			return r, fmt.Errorf("failover: last state: %w", err)
 		}
 	}
-	if silence > 0 {
-		select {
-		case <-time.After(silence):
-		case <-ctx.Done():
-			return r, ctx.Err()
-		}
+	if err := pause(ctx, silence); err != nil {
+		return r, err
 	}
-	for name, standby := range l.standbys {
-		endpoints, err := standby.Activate(ctx)
+	for name, rs := range l.replicas {
+		endpoints, err := rs.standbys[next].Activate(ctx)
 		if err != nil {
 			return r, fmt.Errorf("failover: activate: %w", err)
 		}
+		delete(rs.standbys, next)
 		for p, e := range endpoints {
 			r.Sessions++
 			if s := l.seats[name][p]; s != nil {
@@ -233,15 +273,86 @@ func (l *Lab) HandOver(ctx context.Context, mode Mode, silence time.Duration) (R
 		}
 	}
 	r.Took = time.Since(began)
-	for name := range l.standbys { // nothing of this is for clients: they are elsewhere
-		if err := l.first.Conference(name).Close(ctx); err != nil && !errors.Is(err, sfu.ErrClosed) {
-			return r, fmt.Errorf("failover: %w", err)
+	for name := range l.replicas {
+		old.Conference(name).Abandon()
+		if err := l.ring[next].Conference(name).SetStandbys(ctx, l.standbyNodes()); err != nil {
+			return r, fmt.Errorf("failover: set standbys: %w", err)
 		}
+		l.copy(ctx, name)
 	}
 	return r, nil
 }
 
-// copies copies everything again and again, as long as there is a first node.
+func pause(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return nil
+	}
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Prepare returns when every client can follow a handover to the next node. It restarts ICE where that is
+// necessary.
+func (l *Lab) Prepare(ctx context.Context) error {
+	for {
+		ready, err := l.refresh(ctx)
+		if ready || err != nil {
+			return err
+		}
+		if err := pause(ctx, 20*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+func (l *Lab) refresh(ctx context.Context) (ready bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.over {
+		return false, ErrDone
+	}
+	ready = true
+	for name, rs := range l.replicas {
+		l.copy(ctx, name)
+		unreached := rs.standbys[l.successors()[0]].Unreached()
+		pending, err := l.ring[l.owner].Conference(name).RefreshStandby(ctx, unreached)
+		if err != nil {
+			return false, fmt.Errorf("failover: refresh standby: %w", err)
+		}
+		ready = ready && pending == 0 && len(unreached) == 0
+	}
+	return ready, nil
+}
+
+// RestartStandbys makes all standbys lose their state, as a restart would, and return after absence.
+func (l *Lab) RestartStandbys(ctx context.Context, absence time.Duration) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for name, rs := range l.replicas {
+		rs.close(ctx)
+		if err := l.ring[l.owner].Conference(name).Release(ctx); err != nil {
+			return fmt.Errorf("failover: release: %w", err)
+		}
+	}
+	err := pause(ctx, absence)
+	for name := range l.replicas {
+		l.copy(ctx, name)
+	}
+	return err
+}
+
+func (rs *replicas) close(ctx context.Context) {
+	for _, s := range rs.standbys {
+		_ = s.Close(ctx) // never fails
+	}
+	clear(rs.standbys)
+}
+
+// copies copies everything again and again, as long as there is a standby.
 func (l *Lab) copies(ctx context.Context) {
 	tick := time.NewTicker(copyInterval)
 	defer tick.Stop()
@@ -252,54 +363,72 @@ func (l *Lab) copies(ctx context.Context) {
 		case <-tick.C:
 		}
 		l.mu.Lock()
-		for name := range l.standbys {
+		for name := range l.replicas {
 			l.copy(ctx, name)
 		}
 		l.mu.Unlock()
 	}
 }
 
-// copy brings the second node up to date with a conference of the first. The lock is held.
+// copy brings the standbys up to date with a conference. The lock is held.
 func (l *Lab) copy(ctx context.Context, name string) {
 	if l.over {
 		return
 	}
-	at := time.Now()
-	h, err := l.first.Conference(name).Export(ctx, sfu.Copy)
-	standby := l.standbys[name]
-	switch {
-	case errors.Is(err, sfu.ErrNotFound): // everybody has left
-		if standby != nil {
-			err = standby.Close(ctx)
-			delete(l.standbys, name)
-		}
-	case err != nil:
-	case standby == nil:
-		if standby, err = l.second.Import(ctx, h); err == nil {
-			l.standbys[name] = standby
-		}
-	default:
-		err = standby.Update(ctx, h)
+	err := l.replicate(ctx, name)
+	if rs := l.replicas[name]; rs != nil && errors.Is(err, sfu.ErrNotFound) { // everybody has left
+		rs.close(ctx)
+		delete(l.replicas, name)
 	}
-	if err == nil && l.standbys[name] != nil {
-		err = l.first.Conference(name).Renew(ctx, h)
-	}
-	if err == nil {
-		l.copied[name] = at
-	} else if ctx.Err() == nil && !errors.Is(err, sfu.ErrClosed) && !errors.Is(err, sfu.ErrNotFound) {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, sfu.ErrClosed) && !errors.Is(err, sfu.ErrNotFound) {
 		l.failed++
 		l.log.Error("failover: no copy", slog.String("conference", name), slog.Any("error", err))
 	}
 }
 
-// event passes an event on to the signaling, behind the copy that it calls for: a client that gets an offer begins to check the
-// standby at once, and some only then.
+func (l *Lab) replicate(ctx context.Context, name string) error {
+	at, conference := time.Now(), l.ring[l.owner].Conference(name)
+	h, err := conference.Export(ctx, sfu.Copy)
+	if err != nil {
+		return err
+	}
+	rs := l.replicas[name]
+	if rs == nil {
+		rs = &replicas{standbys: make(map[int]*sfu.Standby), digests: make(map[int][32]byte)}
+		l.replicas[name] = rs
+	}
+	digest := h.ICEDigest()
+	for rank, i := range l.successors() {
+		state := h
+		if rank > 0 {
+			state = h.ICE()
+		}
+		switch {
+		case rs.standbys[i] == nil:
+			rs.standbys[i], err = l.ring[i].Import(ctx, state)
+		case rank == 0 || rs.digests[i] != digest:
+			err = rs.standbys[i].Update(ctx, state)
+		}
+		if err != nil {
+			return err
+		}
+		rs.digests[i] = digest
+	}
+	rs.copiedAt = at
+	return conference.Renew(ctx, h)
+}
+
+// event passes an event on to the signaling after the copy that it calls for, so that the standbys know a
+// session before its client checks them.
 func (l *Lab) event(e observed) {
+	if e.Type == sfu.EventExported {
+		return
+	}
 	l.mu.Lock()
 	if e.Type == sfu.EventOffer {
 		l.offers[e.Participant]++
 	}
-	if e.first {
+	if e.node == l.owner {
 		l.copy(context.Background(), e.Conference)
 	}
 	l.mu.Unlock()

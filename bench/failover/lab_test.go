@@ -145,10 +145,10 @@ type meeting struct {
 	room string
 }
 
-func newMeeting(t *testing.T) *meeting {
+func newMeeting(t *testing.T, nodes int) *meeting {
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	lab, err := failover.New(failover.Config{Log: log})
+	lab, err := failover.New(failover.Config{Log: log, Nodes: nodes})
 	if err != nil {
 		t.Fatal(err)
 	}

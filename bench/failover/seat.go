@@ -14,11 +14,8 @@ import (
 func (l *Lab) Join(ctx context.Context, conference string, o sfu.JoinOptions) (signaling.Endpoint, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	node := l.first
-	if l.over {
-		node = l.second
-	}
-	e, err := node.Conference(conference).Join(ctx, o)
+	o.Standbys = l.standbyNodes()
+	e, err := l.ring[l.owner].Conference(conference).Join(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -29,11 +26,8 @@ func (l *Lab) Join(ctx context.Context, conference string, o sfu.JoinOptions) (s
 func (l *Lab) JoinOffered(ctx context.Context, conference string, o sfu.OfferedJoin) (signaling.Endpoint, *sfu.Offer, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	node := l.first
-	if l.over {
-		node = l.second
-	}
-	e, answer, err := node.Conference(conference).JoinOffered(ctx, o)
+	o.Standbys = l.standbyNodes()
+	e, answer, err := l.ring[l.owner].Conference(conference).JoinOffered(ctx, o)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -143,17 +137,17 @@ func (s *seat) Close() error {
 // observed is an event and where it came from.
 type observed struct {
 	sfu.Event
-	first bool
+	node int
 }
 
 // from is the observer of one node.
 type from struct {
-	lab   *Lab
-	first bool
+	lab  *Lab
+	node int
 }
 
 // Event implements sfu.Observer.
-func (f from) Event(e sfu.Event) { f.lab.relay.put(observed{e, f.first}) }
+func (f from) Event(e sfu.Event) { f.lab.relay.put(observed{e, f.node}) }
 
 // relay is an unbounded queue of events: an observer must not block, and a copy does.
 type relay struct {

@@ -1,6 +1,7 @@
 // Hand-over by nomination, in the middle of a call (decision 3): a Chromium, a Firefox and a pion client are in one conference, all
 // of them publish and receive. Then the conference goes to another media node on another port, once as planned and once because the
-// first node died, and nobody is told anything: no offer, no message. The gap that each of them sees is printed.
+// first node died, and nobody is told anything: no offer, no message. The gap that each of them sees is printed. A third test
+// takes the conference round a ring of three nodes.
 //
 // The server is bench/failover/rig. It and the browsers run in a network namespace of their own, because Firefox needs a server
 // address that is not loopback.
@@ -53,6 +54,8 @@ function unread() {
   return Number(values[names.indexOf('RcvbufErrors')])
 }
 
+const port = (a) => Number(a.slice(a.lastIndexOf(':') + 1))
+
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 
 async function until(what, f, patience = 40_000) {
@@ -66,8 +69,8 @@ async function until(what, f, patience = 40_000) {
 }
 
 /** Starts the rig; stop ends it. */
-async function startRig(binary) {
-  const child = spawn(binary, ['-address', address], { stdio: ['ignore', 'pipe', 'inherit'] })
+async function startRig(binary, nodes = 2) {
+  const child = spawn(binary, ['-address', address, '-nodes', String(nodes)], { stdio: ['ignore', 'pipe', 'inherit'] })
   const gone = new Promise((resolve) => child.once('exit', resolve))
   const info = await new Promise((resolve, reject) => {
     let text = ''
@@ -78,13 +81,12 @@ async function startRig(binary) {
     child.once('exit', (code) => reject(new Error(`the rig ended with ${code}`)))
     child.once('error', reject)
   })
-  const port = (a) => Number(a.slice(a.lastIndexOf(':') + 1))
   return {
     ...info,
     firstPort: port(info.first),
     secondPort: port(info.second),
     async call(method, path) {
-      const reply = await fetch(info.url + path, { method })
+      const reply = await fetch(info.url + path, { method, signal: AbortSignal.timeout(60_000) })
       const body = await reply.json()
       assert.ok(reply.ok, `${path}: ${body.error}`)
       return body
@@ -160,24 +162,15 @@ function tests() {
 
   test('a planned hand-over moves Chromium, Firefox and pion', { timeout: 120_000 }, () => handOver('planned'))
   test('a node that dies is replaced in Chromium, Firefox and pion', { timeout: 120_000 }, () => handOver('crash'))
+  test('clients follow successive takeovers round a ring of three nodes', { timeout: 180_000 }, goRound)
 
   async function handOver(mode) {
     const rig = await startRig(binary)
     const people = []
     const before = unread()
     try {
-      for (const b of browsers) {
-        const page = await b.page(`${rig.url}/?room=${rig.room}&name=${b.name}`)
-        people.push({ name: b.name, page, figures: () => page.evaluate(() => window.call.figures()) })
-      }
-      // Each browser sees the other; only then comes pion, whose picture is one that it got from them.
-      for (const p of people) await flowing(p, 2)
-      await rig.call('POST', '/client?name=pion')
-      for (const p of people) await flowing(p, 4)
-      await until('pion receives', async () => {
-        const { pion } = await rig.call('GET', '/client')
-        return pion.length === 4 && pion.every((s) => s.packets > 20)
-      })
+      await gather(rig, people)
+      await rig.call('POST', '/prepare')
       for (const p of people) {
         await until(`${p.name} is on the first node`, async () => (await p.figures()).port === rig.firstPort)
         p.before = await p.figures()
@@ -237,6 +230,83 @@ function tests() {
     } catch (e) {
       for (const p of people) console.log(p.name, JSON.stringify(await p.page.evaluate(async () => ({ error: window.call.error, media: window.call.media, states: window.call.states, selected: window.call.selected, ...(await window.call.figures()) }))))
       throw e
+    } finally {
+      for (const p of people) await p.page.close()
+      await rig.stop()
+    }
+  }
+
+  /** Has both browsers and pion join, and waits until each receives the others. */
+  async function gather(rig, people) {
+    for (const b of browsers) {
+      const page = await b.page(`${rig.url}/?room=${rig.room}&name=${b.name}`)
+      people.push({ name: b.name, page, figures: () => page.evaluate(() => window.call.figures()) })
+    }
+    // Each browser sees the other; only then comes pion, whose picture is one that it got from them.
+    for (const p of people) await flowing(p, 2)
+    await rig.call('POST', '/client?name=pion')
+    for (const p of people) await flowing(p, 4)
+    await until('pion receives', async () => {
+      const { pion } = await rig.call('GET', '/client')
+      return pion.length === 4 && pion.every((s) => s.packets > 20)
+    })
+  }
+
+  async function goRound() {
+    const rig = await startRig(binary, 3)
+    const people = []
+    const totalOffers = async () => Object.values(await rig.call('GET', '/offers')).reduce((a, b) => a + b)
+
+    /** Runs action, checks how many offers it causes, and prints the gaps and key frames. */
+    async function step(name, offers, action) {
+      const offered = await totalOffers()
+      const before = await Promise.all(people.map((p) => p.figures()))
+      await rig.call('GET', '/client')
+      const measured = people.map((p) => p.page.evaluate((ms) => window.call.measure(ms), 2500))
+      await sleep(500)
+      const began = Date.now()
+      await action()
+      const ended = Date.now() + aftermath
+      const gaps = await Promise.all(measured)
+      const { pion } = await rig.call('GET', '/client')
+      const lines = [`pion ${(Math.max(...pion.filter((s) => s.source === 'microphone').map((s) => s.gap_ns)) / 1e6).toFixed(0)} ms`]
+      for (const [i, p] of people.entries()) {
+        const f = await p.figures()
+        lines.push(`${p.name} ${['audio', 'video'].map((k) => longest(gaps[i][k], began, ended).toFixed(0)).join('/')} ms, ` +
+          `${f.audioLost - before[i].audioLost} audio packets lost, ${f.plis - before[i].plis} PLI`)
+        await until(`${name}: every stream of ${p.name} continues`, async () => {
+          const now = (await p.figures()).perStream
+          return Object.entries(p.streams).every(([ssrc, s]) =>
+            now[ssrc].packets > f.perStream[ssrc].packets + 10 && (s.kind !== 'video' || now[ssrc].frames > f.perStream[ssrc].frames + 3))
+        })
+      }
+      console.log(`${name}: ${lines.join('; ')}`)
+      assert.equal(await totalOffers() - offered, offers, `offers of ${name}`)
+    }
+
+    const move = (mode) => async () => {
+      await rig.call('POST', '/prepare')
+      const { to } = await rig.call('POST', `/handover?mode=${mode}`)
+      for (const p of people) await until(`${p.name} follows to ${to}`, async () => (await p.figures()).port === port(to))
+      await until(`pion follows to ${to}`, async () => (await rig.call('GET', '/sources')).pion === to)
+    }
+
+    try {
+      await gather(rig, people)
+      for (const p of people) {
+        p.streams = (await p.figures()).perStream
+        const selected = await p.page.evaluate(() => window.call.selected.map((s) => s.port))
+        assert.deepEqual(selected.filter((x) => x !== rig.firstPort), [], `${p.name} never selected a standby`)
+      }
+      await step('A fails', 0, move('crash'))
+      await step('B fails', 0, move('crash'))
+      await step('A is ranked above C', 3, () => rig.call('POST', '/prepare'))
+      await step('C is drained to A', 0, move('planned'))
+      await step('the standbys restart', 0, () => rig.call('POST', `/restart?absence=${process.env.SOTTO_ABSENCE ?? '1s'}`))
+      await step('A fails again', 0, move('crash'))
+      await sleep(1500) // idle streams are padded from the third failure on
+      await stillGrowing(people)
+      for (const p of people) assert.equal(await p.page.evaluate(() => window.call.error), '')
     } finally {
       for (const p of people) await p.page.close()
       await rig.stop()

@@ -1,10 +1,13 @@
-// Command rig serves a meeting on two media nodes to real browsers and moves it between them on
+// Command rig serves a meeting on several media nodes to real browsers and moves it between them on
 // request. web/e2e/handover.test.mjs drives it.
 //
 //	GET  /                      the test page: ?room=ID&name=NAME
 //	POST /handover?mode=MODE    planned or crash; the response is a failover.Report
+//	POST /prepare               waits until every client can follow to the next node
+//	POST /restart?absence=1s    makes the standbys lose their state
 //	POST /client?name=NAME      adds a pion client that publishes audio and video
 //	GET  /client                reception statistics of the pion clients
+//	GET  /sources               the address from which each pion client last received media
 //	GET  /offers                the number of offers sent to each participant
 //
 // It prints its addresses as one line of JSON and runs until it is interrupted. It has no
@@ -39,11 +42,12 @@ import (
 var page []byte
 
 func main() {
-	address := flag.String("address", "127.0.0.1", "where both media ports are; Firefox needs one that is not loopback")
+	address := flag.String("address", "127.0.0.1", "where the media ports are; Firefox needs one that is not loopback")
+	nodes := flag.Int("nodes", 2, "number of media nodes")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx, *address); err != nil {
+	if err := run(ctx, *address, *nodes); err != nil {
 		fmt.Fprintln(os.Stderr, "rig:", err)
 		os.Exit(1)
 	}
@@ -60,13 +64,13 @@ type rig struct {
 	clients map[string]*talker
 }
 
-func run(ctx context.Context, address string) error {
+func run(ctx context.Context, address string, nodes int) error {
 	at, err := netip.ParseAddr(address)
 	if err != nil {
 		return err
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	lab, err := failover.New(failover.Config{Address: at, Log: log})
+	lab, err := failover.New(failover.Config{Address: at, Log: log, Nodes: nodes})
 	if err != nil {
 		return err
 	}
@@ -89,8 +93,17 @@ func (r *rig) serve(ctx context.Context) error {
 		_, _ = w.Write(page)
 	})
 	mux.HandleFunc("POST /handover", r.handOver)
+	mux.HandleFunc("POST /prepare", func(w http.ResponseWriter, q *http.Request) { reply(w, struct{}{}, r.lab.Prepare(q.Context())) })
+	mux.HandleFunc("POST /restart", func(w http.ResponseWriter, q *http.Request) {
+		absence, err := time.ParseDuration(q.FormValue("absence"))
+		if err == nil {
+			err = r.lab.RestartStandbys(q.Context(), absence)
+		}
+		reply(w, struct{}{}, err)
+	})
 	mux.HandleFunc("POST /client", r.join)
 	mux.HandleFunc("GET /client", r.figures)
+	mux.HandleFunc("GET /sources", r.listSources)
 	mux.HandleFunc("GET /offers", func(w http.ResponseWriter, _ *http.Request) { reply(w, r.lab.Offers(), nil) })
 
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
@@ -168,6 +181,18 @@ func (r *rig) figures(w http.ResponseWriter, _ *http.Request) {
 	out := make(map[string][]figures)
 	for name, c := range r.clients {
 		out[name] = c.figures()
+	}
+	reply(w, out, nil)
+}
+
+func (r *rig) listSources(w http.ResponseWriter, _ *http.Request) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	out := make(map[string]netip.AddrPort)
+	for name, c := range r.clients {
+		c.mu.Lock()
+		out[name] = c.from
+		c.mu.Unlock()
 	}
 	reply(w, out, nil)
 }
