@@ -58,7 +58,7 @@ func witnessed(tell func(Request)) func(huma.Context, func(huma.Context)) {
 		op := ctx.Operation()
 		tell(Request{
 			Operation: op.OperationID, Reads: op.Method == http.MethodGet, Remote: ctx.RemoteAddr(), Status: ctx.Status(),
-			Room: ctx.Param("room"), Object: cmp.Or(ctx.Param("participant"), ctx.Param("id")),
+			Room: ctx.Param("room"), Object: cmp.Or(ctx.Param("participant"), ctx.Param("id"), ctx.Param("name")),
 		})
 	}
 }

@@ -48,6 +48,9 @@ type Config struct {
 	Encryption Encryption
 	// Activity is what was done; nil is None.
 	Activity Activity
+	// Cluster and Membership serve /admin/v1/nodes and /admin/v1/cluster; without both, these respond with 404.
+	Cluster    Cluster
+	Membership Membership
 	// Witness is told of each request to the API when it is through. Nil: nobody is.
 	Witness func(Request)
 	// Identity answers what is about accounts, devices, roles and their audit, by credentials of its own: the operator's token opens
@@ -146,6 +149,7 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	api := humago.New(mux, config)
 	api.UseMiddleware(witnessed(cfg.Witness))
 	operations{cfg: cfg, log: log}.register(api)
+	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
 	problem.Describe(api.OpenAPI())
 	out, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {

@@ -28,6 +28,7 @@ type Static struct {
 	Media      Media      `toml:"media" doc:"Audio and video. All meetings share one UDP port."`
 	Encryption Encryption `toml:"encryption" doc:"End-to-end encryption of meetings."`
 	Store      Store      `toml:"store" doc:"The database for persistent state."`
+	Cluster    Cluster    `toml:"cluster" doc:"This node in a cluster. All nodes need the same store.database. These settings take effect after sotto ctl cluster init or join."`
 	TURN       TURN       `toml:"turn" doc:"The TURN relay (RFC 8656), for clients that cannot reach the media port directly."`
 	Activity   Activity   `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
@@ -219,6 +220,7 @@ func Default() Config {
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
 			},
 			Encryption: Encryption{Default: "preferred"},
+			Cluster:    defaultCluster(),
 			Activity:   Activity{KeepDays: 365},
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},

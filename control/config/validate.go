@@ -78,6 +78,7 @@ func (c Config) validate() []Problem {
 			databases[d] = key
 		}
 	}
+	c.Cluster.validate(wrong)
 	c.TURN.validate(wrong)
 	if n := c.Activity.KeepDays; n < 0 || n > 36500 {
 		wrong("activity.keep_days", "%d: want 0 to 36500", n)

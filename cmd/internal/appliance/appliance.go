@@ -52,7 +52,24 @@ type Options struct {
 }
 
 // Run serves until the context ends or a component fails.
-func Run(ctx context.Context, opts Options) (err error) {
+func Run(ctx context.Context, opts Options) error {
+	for {
+		switch err := runOnce(ctx, opts); {
+		case errors.Is(err, errRestart) && ctx.Err() == nil:
+			if opts.Config, err = opts.Reload(); err != nil {
+				return err
+			}
+		case errors.Is(err, errRestart) || errors.Is(err, errLeftCluster):
+			return nil
+		default:
+			return err
+		}
+	}
+}
+
+// runOnce starts the components, and stops them when the context ends, one of them fails, or the
+// node's cluster membership changes.
+func runOnce(ctx context.Context, opts Options) (err error) {
 	log, logs := obs.NewLogger(opts.Stderr)
 	if err := logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
 		return err
@@ -91,7 +108,9 @@ type appliance struct {
 	group    *run.Group
 	cert     *tlscert.Source // of the HTTPS port
 	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
-	meetings *meetings
+	claim    databaseClaim
+	cluster  *cluster  // nil on a single node
+	meetings *meetings // nil on a witness-only node
 	public   *httpserver.Server
 	admin    *httpserver.Server
 	children []*run.Child
@@ -101,6 +120,16 @@ type appliance struct {
 // start opens the components in dependency order. If it fails, stop closes those already open.
 func (a *appliance) start(ctx context.Context) error {
 	a.group = run.NewGroup(ctx)
+	metrics := obs.NewMetrics(a.opts.Version)
+	if err := a.openCluster(metrics); err != nil {
+		return err
+	}
+	if err := a.checkAdmission(ctx); err != nil {
+		return err
+	}
+	if a.cfg.Cluster.WitnessOnly {
+		return a.startWitness(metrics)
+	}
 	var err error
 	if a.cert, err = tlscert.New(tlscert.Config{
 		Files: certFiles(a.cfg.TLS), Dir: datadir.TLS(a.dir), Names: a.publicNames(),
@@ -117,7 +146,6 @@ func (a *appliance) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	metrics := obs.NewMetrics(a.opts.Version)
 	limiter, timeouts := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log), new(httpserver.Timeouts)
 	httpserver.Expose(metrics, limiter, timeouts)
 	if a.port, err = listenHTTPS(a.cfg, a.cert, limiter); err != nil {
@@ -126,6 +154,12 @@ func (a *appliance) start(ctx context.Context) error {
 	obs.Expose(metrics, "sotto_port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
 	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.log, metrics); err != nil {
 		return err
+	}
+	if err := a.checkAdmission(ctx); err != nil {
+		return err
+	}
+	if a.cluster != nil {
+		a.cluster.attachMeetings(a.meetings, a.cfg.Media.MaxSessions)
 	}
 	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, timeouts, a.log)
 	adminPort, err := net.Listen("tcp", a.cfg.Server.AdminListen)
@@ -154,7 +188,15 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	a.group.Go("https", a.public.Serve)
 	a.group.Go("admin", a.admin.Serve)
+	if a.cluster != nil {
+		a.cluster.serve()
+	}
 	return nil
+}
+
+// stopWith makes the appliance stop as if a component had failed with err.
+func (a *appliance) stopWith(err error) {
+	a.group.Go("cluster", func(context.Context) error { return err })
 }
 
 // listenHTTPS opens the TCP port that carries HTTPS, TURN and ICE-TCP.
@@ -171,6 +213,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 	if a.meetings.identity != nil {
 		identityAPI = a.meetings.identity.admin
 	}
+	nodes := &clusterAdmin{a: a}
 	return admin.New(admin.Config{
 		Authorized:  adminToken.Matches,
 		Ready:       a.ready,
@@ -183,6 +226,8 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Relay:       a.meetings.relay,
 		Activity:    monitoredActivity{a.meetings.activity, a.meetings.database},
 		Witness:     a.meetings.activity.recordAdminRequest,
+		Cluster:     nodes,
+		Membership:  nodes,
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}, a.log)
@@ -225,6 +270,9 @@ func (a *appliance) stop() error {
 	})
 	defer limit.Stop()
 
+	if a.cluster != nil {
+		a.cluster.members.AnnounceShutdown()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	var errs []error
@@ -237,9 +285,16 @@ func (a *appliance) stop() error {
 	if a.port != nil {
 		errs = append(errs, a.port.Close())
 	}
+	if a.cluster != nil {
+		a.cluster.pause() // gossip measures the load of the meetings
+	}
 	if a.meetings != nil {
 		errs = append(errs, a.meetings.close())
 	}
+	if a.cluster != nil {
+		errs = append(errs, a.cluster.close())
+	}
+	a.claim.release()
 	if a.admin != nil {
 		errs = append(errs, a.admin.Close(ctx))
 	}
@@ -298,6 +353,9 @@ func localHostPort(listener net.Addr) string {
 }
 
 func (a *appliance) instance() supervisor.Instance {
+	if a.meetings == nil {
+		return supervisor.Instance{PID: os.Getpid(), Admin: "https://" + a.admin.Addr().String()}
+	}
 	return supervisor.Instance{
 		PID: os.Getpid(), URL: a.url(), Admin: "https://" + a.admin.Addr().String(), Media: a.meetings.node.LocalAddr().String(),
 	}

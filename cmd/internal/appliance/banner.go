@@ -10,6 +10,10 @@ import (
 
 // printBanner prints the addresses and the token that a new user needs.
 func (a *appliance) printBanner() {
+	if a.meetings == nil {
+		a.printWitnessBanner()
+		return
+	}
 	in := a.instance()
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n  Sotto %s\n\n", a.opts.Version)
@@ -25,6 +29,9 @@ func (a *appliance) printBanner() {
 	}
 	fmt.Fprintf(&b, "  Admin        %s, token in %s\n", in.Admin, datadir.AdminToken(a.dir))
 	fmt.Fprintf(&b, "  Media        UDP port %d\n", a.meetings.node.LocalAddr().Port())
+	if a.cluster != nil {
+		fmt.Fprintf(&b, "  Cluster      %s\n", a.cluster.describe())
+	}
 	fmt.Fprintf(&b, "  Data         %s\n", a.dir)
 	if a.cfg.Server.LoopbackTrusted() {
 		fmt.Fprintf(&b, "\n  Requests from this machine need no token. Behind a reverse proxy on this machine,\n")

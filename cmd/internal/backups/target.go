@@ -10,6 +10,8 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/control/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -32,7 +34,11 @@ var installationFile = filepath.Join(datadir.BackupState(""), regular.Installati
 func Core(cfg config.Config, dir string) Target {
 	return Target{
 		Name: "core", Dir: dir, Store: datadir.CoreStore(dir, cfg),
-		Files: []string{"seed", "owner-token", "webhook-secret", "admin", "tls", installationFile},
+		Files: []string{
+			"seed", "owner-token", "webhook-secret", "admin", "tls", installationFile,
+			// Not the join tokens: a restore would make used ones valid again.
+			"cluster/" + pki.AuthorityFile, "cluster/" + roster.FileName, "cluster/" + pki.NodeFile,
+		},
 	}
 }
 

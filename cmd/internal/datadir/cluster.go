@@ -1,0 +1,6 @@
+package datadir
+
+import "path/filepath"
+
+// Cluster returns the directory with a member's certificates, roster and join tokens.
+func Cluster(data string) string { return filepath.Join(data, "cluster") }

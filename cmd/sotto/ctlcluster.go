@@ -1,0 +1,196 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/control/cluster/join"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+)
+
+// restartTimeout limits the wait for a node that restarts its components.
+const restartTimeout = time.Minute
+
+// clusterCommands form and inspect a cluster.
+type clusterCommands struct {
+	Status    clusterStatus    `cmd:"" default:"1" help:"Show the nodes, and whether meetings would survive the loss of one."`
+	Init      clusterInit      `cmd:"" help:"Create a cluster with this node as its first member. The node may be stopped or running."`
+	Token     clusterToken     `cmd:"" help:"Print a single-use token that admits one node. This node must be running when it is used."`
+	Join      clusterJoin      `cmd:"" help:"Join a cluster and copy its secrets. The node may be stopped or running."`
+	Leave     clusterLeave     `cmd:"" help:"Leave the cluster for good. A running node stops, unless it is the last one."`
+	RotateKey clusterRotateKey `cmd:"" help:"Replace the gossip key on all nodes. Nodes that are down get it when they are back."`
+}
+
+type clusterStatus struct{}
+
+// Run prints the status.
+func (clusterStatus) Run(c *ctlCommand, env environment) error {
+	var s admin.ClusterStatus
+	return c.call(env, http.MethodGet, "/cluster", nil, &s, func(w io.Writer) {
+		if !s.Member {
+			fmt.Fprintf(w, "Node %s is not a member of a cluster. Run `sotto ctl cluster init` to create one.\n", s.Node)
+			return
+		}
+		fmt.Fprintf(w, "Cluster %s, as seen by node %s\n\n", s.ID, s.Node)
+		printNodes(w, s.Nodes)
+		verdict := "N+1 does not hold"
+		if s.Redundant {
+			verdict = "N+1 holds"
+		}
+		fmt.Fprintf(w, "\n%s; %s.\n", verdict, s.Redundancy)
+	})
+}
+
+type clusterInit struct {
+	Force bool `help:"Restart a running node even though it has meetings."`
+}
+
+// Run creates a cluster.
+func (i clusterInit) Run(c *ctlCommand, env environment) error {
+	return membershipCommand{
+		path: "/cluster" + forceQuery(i.Force), whileStopped: appliance.ClusterSetup.Init, becomesMember: true,
+		summary: "Node %s created cluster %s. To add a node, run `sotto ctl cluster token` here and `sotto ctl cluster join TOKEN` there.",
+	}.run(c, env)
+}
+
+type clusterToken struct {
+	Valid time.Duration `default:"1h" help:"Validity of the token; at most 168h."`
+}
+
+// Run prints a token, alone on standard output.
+func (t clusterToken) Run(c *ctlCommand, env environment) error {
+	if t.Valid < time.Second || t.Valid > join.MaxLifetime {
+		return fmt.Errorf("-valid %s: want 1s to %s", t.Valid, join.MaxLifetime)
+	}
+	var issued admin.ClusterToken
+	return c.call(env, http.MethodPost, "/cluster/tokens", map[string]int{"seconds": int(t.Valid.Seconds())}, &issued, func(w io.Writer) { fmt.Fprintln(w, issued.Token) })
+}
+
+type clusterJoin struct {
+	JoinToken string `arg:"" name:"join-token" help:"Token from a member, or - to read it from standard input."`
+	Force     bool   `help:"Restart a running node even though it has meetings."`
+}
+
+// Run joins a cluster.
+func (j clusterJoin) Run(c *ctlCommand, env environment) error {
+	token := j.JoinToken
+	if token == "-" && env.in != nil {
+		text, err := io.ReadAll(io.LimitReader(env.in, 1024))
+		if err != nil {
+			return err
+		}
+		token = string(text)
+	}
+	if _, err := join.ParseToken(token); err != nil {
+		return err
+	}
+	return membershipCommand{
+		path: "/cluster/join" + forceQuery(j.Force), body: map[string]string{"token": token}, becomesMember: true,
+		whileStopped: func(s appliance.ClusterSetup) (admin.MembershipChange, error) {
+			return s.Join(context.Background(), token)
+		},
+		summary: "Node %s joined cluster %s.",
+	}.run(c, env)
+}
+
+type clusterLeave struct {
+	Force bool `help:"Leave even though the node has meetings or no other node can be reached."`
+}
+
+// Run leaves the cluster.
+func (l clusterLeave) Run(c *ctlCommand, env environment) error {
+	return membershipCommand{
+		path: "/cluster/leave" + forceQuery(l.Force), summary: "Node %s left cluster %s.",
+		whileStopped: func(s appliance.ClusterSetup) (admin.MembershipChange, error) {
+			return s.Leave(context.Background(), l.Force)
+		},
+	}.run(c, env)
+}
+
+type clusterRotateKey struct{}
+
+// Run rotates the gossip key.
+func (clusterRotateKey) Run(c *ctlCommand, env environment) error {
+	var change admin.ClusterChange
+	return c.call(env, http.MethodPost, "/cluster/rotate-key", nil, &change, func(w io.Writer) {
+		fmt.Fprintln(w, "Rotated the gossip key.")
+		printUnreached(w, change)
+	})
+}
+
+// membershipCommand changes the membership through the admin API of a running node, or in the data
+// directory of a stopped one.
+type membershipCommand struct {
+	path          string
+	body          any
+	whileStopped  func(appliance.ClusterSetup) (admin.MembershipChange, error)
+	becomesMember bool
+	summary       string // a format for the node name and the cluster ID
+}
+
+func (m membershipCommand) run(c *ctlCommand, env environment) error {
+	cfg, dir, err := c.load(env)
+	if err != nil {
+		return err
+	}
+	var change admin.MembershipChange
+	_, running := supervisor.ReadInstance(dir)
+	if running || c.URL != "" {
+		change, err = m.callNode(c, env)
+	} else {
+		setup := appliance.ClusterSetup{Config: cfg, DataDir: dir}
+		err = setup.WhileStopped(func() (err error) {
+			change, err = m.whileStopped(setup)
+			return err
+		})
+		if m.becomesMember {
+			change.Notes = append(change.Notes, "Start this node with `sotto serve`.")
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		err = printJSON(env, change)
+	} else {
+		fmt.Fprintf(env.out, m.summary+"\n", change.Node, change.Cluster)
+		for _, note := range change.Notes {
+			fmt.Fprintln(env.out, note)
+		}
+	}
+	if err == nil && m.becomesMember && running && c.URL == "" && c.Token == "" {
+		return waitForMembership(c, env)
+	}
+	return err
+}
+
+func (m membershipCommand) callNode(c *ctlCommand, env environment) (change admin.MembershipChange, err error) {
+	client, err := c.adminClient(env)
+	if err != nil {
+		return change, err
+	}
+	response, err := client.Do(http.MethodPost, "/admin/v1"+m.path, m.body)
+	if err != nil {
+		return change, err
+	}
+	return change, json.Unmarshal(response, &change)
+}
+
+// waitForMembership waits until the local node has restarted as a member. Its admin token, and
+// perhaps its admin address, change on the way.
+func waitForMembership(c *ctlCommand, env environment) error {
+	for deadline := time.Now().Add(restartTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+		var status admin.ClusterStatus
+		if client, err := c.adminClient(env); err == nil && client.Get("/admin/v1/cluster", &status) == nil && status.Member {
+			return nil
+		}
+	}
+	return errors.New("the node is a member now, but has not restarted: see its log")
+}

@@ -1,0 +1,48 @@
+package config
+
+import (
+	"net/netip"
+	"regexp"
+)
+
+// Cluster configures a node's membership of a cluster. A node becomes a member through
+// `sotto ctl cluster init` or `join`, not through these settings.
+type Cluster struct {
+	Name        string `toml:"name" doc:"Name of this node, unique in its cluster. Empty selects the host name. It is fixed when the node creates or joins a cluster."`
+	Listen      string `toml:"listen" doc:"Listen address for the other nodes: mutual TLS over TCP, and encrypted gossip over UDP. Only a cluster member opens it."`
+	Advertise   string `toml:"advertise" doc:"IP address, with an optional port, at which the other nodes reach listen. Empty selects the address in listen, or else the local address that routes to the other nodes."`
+	Region      string `toml:"region" doc:"Region of this node, such as \"eu-west\". A meeting's standby is chosen in the same region if possible."`
+	Zone        string `toml:"zone" doc:"Failure domain of this node, such as a rack or an availability zone. A meeting's standby is chosen in another zone if possible."`
+	WitnessOnly bool   `toml:"witness_only" doc:"Only act as the witness of failovers, so that two nodes can have a third vote. The node serves no meetings, opens no public port and needs no database."`
+	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 7.5 times as long. Raise it for a cluster that spans continents."`
+}
+
+func defaultCluster() Cluster { return Cluster{Listen: ":8445", MaxRTTMs: 100} }
+
+var clusterLabel = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]*)?$`)
+
+func (c Cluster) validate(wrong func(key, format string, args ...any)) {
+	for _, label := range []struct {
+		key, value string
+		limit      int
+	}{{"cluster.name", c.Name, 63}, {"cluster.region", c.Region, 32}, {"cluster.zone", c.Zone, 32}} {
+		if len(label.value) > label.limit || !clusterLabel.MatchString(label.value) {
+			wrong(label.key, "%q: want at most %d letters, digits, dots, hyphens and underscores, starting with a letter or digit", label.value, label.limit)
+		}
+	}
+	if err := checkListen(c.Listen); err != nil {
+		wrong("cluster.listen", "%q: %v", c.Listen, err)
+	}
+	if c.Advertise != "" {
+		addr, err := netip.ParseAddr(c.Advertise)
+		if withPort, portErr := netip.ParseAddrPort(c.Advertise); portErr == nil {
+			addr, err = withPort.Addr(), nil
+		}
+		if err != nil || addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != "" {
+			wrong("cluster.advertise", "%q: want a unicast IP address with an optional port; host names are not resolved", c.Advertise)
+		}
+	}
+	if c.MaxRTTMs < 10 || c.MaxRTTMs > 1000 {
+		wrong("cluster.max_rtt_ms", "%d: want 10 to 1000", c.MaxRTTMs)
+	}
+}
