@@ -164,7 +164,7 @@ func (r *result) Page() report.Page {
 		Charts: []report.Chart{r.plotDistribution()},
 		Notes: []string{
 			"A client's gap is the longest time between two complete frames of any track that it receives. It includes the normal interval between frames: 20 ms for audio (60 ms with -light) and 33 ms for video.",
-			"Plain reconnection is the same fault on a server outside a cluster. Its clients join again on a spare server that is already running.",
+			"Plain reconnection is the same fault on a server outside a cluster. Its clients join again on a spare server that is already running. The network has no delay, which favours reconnection with its many round trips.",
 		},
 	}
 	if r.Steady == nil {
@@ -178,7 +178,7 @@ const timelineClients = 12
 
 // plotTimelines shows the worst round of the cluster frame by frame, and next to plain reconnection.
 func (r *result) plotTimelines() []report.Timeline {
-	detail := report.Timeline{Title: "Frames and gap of each client in the worst round", Rows: listTimelineRows(r.rounds, 0, true)}
+	detail := report.Timeline{Title: "The worst round: each client's received frames (ticks) and longest gap (bar)", Rows: listTimelineRows(r.rounds, 0, true)}
 	timelines := []report.Timeline{detail}
 	if len(r.baseline) > 0 {
 		timelines = append(timelines, report.Timeline{
@@ -244,8 +244,10 @@ func (r *result) plotDistribution() report.Chart {
 
 func (r *result) plotRounds() report.Chart {
 	series := report.Series{Name: "cluster"}
+	var labels []string
 	for i := range r.rounds {
-		series.Points = append(series.Points, report.Point{X: float64(i + 1), Y: 1e3 * collectGaps(r.rounds[i:i+1], clientGaps.worst).Max()})
+		labels = append(labels, strconv.Itoa(i+1))
+		series.Points = append(series.Points, report.Point{X: float64(i), Y: 1e3 * collectGaps(r.rounds[i:i+1], clientGaps.worst).Max()})
 	}
-	return report.Chart{Title: "Longest gap of each round", X: "round", Y: "ms", Series: []report.Series{series}, Bars: true, Limit: 1e3 * r.findTarget(), LimitName: "target"}
+	return report.Chart{Title: "Longest gap of each round", X: "round", Y: "ms", Series: []report.Series{series}, Labels: labels, Limit: 1e3 * r.findTarget(), LimitName: "target"}
 }
