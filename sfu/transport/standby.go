@@ -161,9 +161,11 @@ func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
 	if sameSocket && b.resume(now) {
 		return true
 	}
-	// Firefox selects the nominated pair of the highest priority, whatever the nomination value.
+	// Firefox selects the nominated pair of the highest priority, whatever the nomination value, so it
+	// does not move to a local address that it prefers less.
 	best := s.bestPath(-1, now)
-	follows = best >= 0 && b.owner.addr.Remote.IsValid() && (s.paths[best].remote == 0 || s.paths[best].remote >= b.owner.priority)
+	follows = best >= 0 && b.owner.addr.Remote.IsValid() &&
+		(s.paths[best].remote == 0 || localPreference(s.paths[best].remote) >= localPreference(b.owner.priority))
 	_ = s.Activate(now) // without a path it waits for the client's next check
 	for i := range s.paths {
 		s.trigger(i, now)
@@ -171,6 +173,10 @@ func (b *Standby) Activate(sameSocket bool, now int64) (follows bool) {
 	s.settle(now)
 	return follows
 }
+
+// localPreference extracts the local preference from the PRIORITY of a check (RFC 8445 §5.1.2.1). The
+// type preference says nothing there: Firefox varies it between checks of one candidate.
+func localPreference(priority uint32) uint16 { return uint16(priority >> 8) }
 
 // resume continues on the owner's selected path.
 func (b *Standby) resume(now int64) bool {
