@@ -14,10 +14,11 @@ type Cluster struct {
 	Region      string `toml:"region" doc:"Region of this node, such as \"eu-west\". A meeting's standby is chosen in the same region if possible."`
 	Zone        string `toml:"zone" doc:"Failure domain of this node, such as a rack or an availability zone. A meeting's standby is chosen in another zone if possible."`
 	WitnessOnly bool   `toml:"witness_only" doc:"Only act as the witness of failovers, so that two nodes can have a third vote. The node serves no meetings, opens no public port and needs no database."`
+	Placement   string `toml:"placement" doc:"Where a meeting starts: \"load\" selects the least loaded node in the region of the node that its first participant reaches, and \"entry\" selects that node itself while it has capacity."`
 	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 7.5 times as long. Raise it for a cluster that spans continents."`
 }
 
-func defaultCluster() Cluster { return Cluster{Listen: ":8445", MaxRTTMs: 100} }
+func defaultCluster() Cluster { return Cluster{Listen: ":8445", Placement: "load", MaxRTTMs: 100} }
 
 var clusterLabel = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]*)?$`)
 
@@ -41,6 +42,9 @@ func (c Cluster) validate(wrong func(key, format string, args ...any)) {
 		if err != nil || addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != "" {
 			wrong("cluster.advertise", "%q: want a unicast IP address with an optional port; host names are not resolved", c.Advertise)
 		}
+	}
+	if c.Placement != "load" && c.Placement != "entry" {
+		wrong("cluster.placement", "%q: want \"load\" or \"entry\"", c.Placement)
 	}
 	if c.MaxRTTMs < 10 || c.MaxRTTMs > 1000 {
 		wrong("cluster.max_rtt_ms", "%d: want 10 to 1000", c.MaxRTTMs)

@@ -177,10 +177,14 @@ func toAdminMedia(e sfu.EndpointInfo) admin.Media {
 func adminError(err error) error {
 	var refusal *wire.Error
 	if errors.As(err, &refusal) && refusal.Code == wire.Unavailable {
-		return &admin.UnavailableError{Reason: refusal.Message, RetryAfter: time.Duration(refusal.RetryAfterMs) * time.Millisecond}
+		return toAdminUnavailable(refusal)
 	}
 	if errors.As(err, &refusal) && (refusal.Code == wire.NotFound || refusal.Code == wire.RoomClosed) {
 		return fmt.Errorf("%w: %w", admin.ErrNotFound, err)
 	}
 	return err
+}
+
+func toAdminUnavailable(refusal *wire.Error) *admin.UnavailableError {
+	return &admin.UnavailableError{Reason: refusal.Message, RetryAfter: time.Duration(refusal.RetryAfterMs) * time.Millisecond}
 }

@@ -110,6 +110,7 @@ type appliance struct {
 	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
 	claim    databaseClaim
 	cluster  *cluster  // nil on a single node
+	routing  *routing  // nil on a single node and on a witness-only node
 	meetings *meetings // nil on a witness-only node
 	public   *httpserver.Server
 	admin    *httpserver.Server
@@ -152,7 +153,10 @@ func (a *appliance) start(ctx context.Context) error {
 		return err
 	}
 	obs.Expose(metrics, "sotto_port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
-	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.log, metrics); err != nil {
+	if a.cluster != nil {
+		a.routing = newRouting(ctx, a.cfg.Cluster, a.cluster.links, a.cluster.members, a.log)
+	}
+	if a.meetings, err = openMeetings(ctx, a.opts, a.cert, a.port, a.routing, a.log, metrics); err != nil {
 		return err
 	}
 	if err := a.checkAdmission(ctx); err != nil {
@@ -190,6 +194,7 @@ func (a *appliance) start(ctx context.Context) error {
 	a.group.Go("admin", a.admin.Serve)
 	if a.cluster != nil {
 		a.cluster.serve()
+		a.routing.start()
 	}
 	return nil
 }
@@ -214,7 +219,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		identityAPI = a.meetings.identity.admin
 	}
 	nodes := &clusterAdmin{a: a}
-	return admin.New(admin.Config{
+	cfg := admin.Config{
 		Authorized:  adminToken.Matches,
 		Ready:       a.ready,
 		Services:    func() []string { return append(describeChildren(a.children), a.meetings.describeDatabase()...) },
@@ -230,7 +235,11 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Membership:  nodes,
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
-	}, a.log)
+	}
+	if a.routing != nil {
+		return a.routing.newAdminHandler(cfg)
+	}
+	return admin.New(cfg, a.log)
 }
 
 func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
@@ -254,6 +263,9 @@ func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
 func (a *appliance) ready() error {
 	if a.stopping.Load() {
 		return errors.New("stopping")
+	}
+	if a.routing != nil {
+		return a.routing.checkReady()
 	}
 	return nil
 }
@@ -290,6 +302,9 @@ func (a *appliance) stop() error {
 	}
 	if a.meetings != nil {
 		errs = append(errs, a.meetings.close())
+	}
+	if a.routing != nil {
+		errs = append(errs, a.routing.close())
 	}
 	if a.cluster != nil {
 		errs = append(errs, a.cluster.close())

@@ -62,8 +62,9 @@ type meetings struct {
 	url        string // base URL of links; set before anything is served
 }
 
-// openMeetings opens the media port and builds the handler of the HTTPS port.
-func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
+// openMeetings opens the media port and builds the handler of the HTTPS port. routes is nil on a
+// single node.
+func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port *tcpmux.Mux, routes *routing, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
 	cfg, dir := opts.Config, opts.DataDir
 	m := &meetings{}
 	defer func() {
@@ -88,15 +89,20 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		return nil, err
 	}
 	m.activity = newActivityLog(cfg.Activity, m.store, opts.Version, log, metrics)
-	m.rooms = signaling.NewRooms(id.NewRooms(seed.Derive("rooms").Key()), m.store)
+	roomIDs := id.NewRooms(seed.Derive("rooms").Key())
+	m.rooms = signaling.NewRooms(roomIDs, m.store)
 	m.database = store.NewMonitor(m.store)
 	m.rooms.SetEnvironment(signaling.RoomEnvironment{Monitor: m.database, HasMeeting: m.Running})
-	m.relay = &turnServer{cfg: cfg.TURN, log: log}
+	m.relay = &turnServer{cfg: cfg.TURN, log: log, clustered: routes != nil}
 	if err := m.relay.loadCredentials(seed); err != nil {
 		return nil, err
 	}
 	media := &signaling.NodeMedia{}
 	signals := signaling.Config{Media: media, Auth: m.tokens, Streams: m.tokens, ICE: m.relay, Directory: m.rooms, Participants: cfg.Media.MaxParticipants, Viewers: cfg.Media.MaxViewers}
+	if routes != nil {
+		routes.attach(m, roomIDs, metrics)
+		signals.ICE = routes.relays
+	}
 	if signals.DefaultEncryption, err = signaling.ParseEncryptionPolicy(cfg.Encryption.Default); err != nil {
 		return nil, fmt.Errorf("encryption.default: %w", err)
 	}
@@ -174,16 +180,24 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 
 	mux := http.NewServeMux()
 	hosts, distrustLoopback := origins(cfg.Server.URL), !cfg.Server.LoopbackTrusted()
-	var frontend http.Handler = ws.New(m.service, ws.Config{Origins: hosts, Embedders: cfg.Server.Embedders, DistrustLoopback: distrustLoopback}, log)
+	socketConfig := ws.Config{Origins: hosts, Embedders: cfg.Server.Embedders, DistrustLoopback: distrustLoopback}
+	if routes != nil {
+		socketConfig.Cluster = routes
+	}
+	sockets := ws.New(m.service, socketConfig, log)
+	var frontend http.Handler = sockets
 	if m.identity != nil {
 		frontend = m.identity.accounts.Middleware(frontend)
 		m.identity.mount(mux)
 	}
 	frontend = m.activity.recordRefusals(frontend, log)
+	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}, log), log)
+	if routes != nil {
+		frontend, streams = routes.routeAPI(sockets, frontend), routes.routeStreams(streams)
+	}
 	for _, pattern := range ws.Patterns() {
 		mux.Handle(pattern, frontend)
 	}
-	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}, log), log)
 	for _, pattern := range whip.Patterns() {
 		mux.Handle(pattern, streams)
 	}

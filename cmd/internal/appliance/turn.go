@@ -43,6 +43,9 @@ type turnServer struct {
 	allocated func()
 	server    *turn.Server // nil: TURN is disabled
 	urls      []string
+	clustered bool
+	nodeURLs  []string // by address, because in a cluster the host name may lead to any node
+	peers     clusterPeers
 }
 
 // IssueTURNCredentials computes time-limited credentials from the seed in the data directory. The
@@ -158,12 +161,16 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 		secure = last.Addr().(*net.UDPAddr).AddrPort().Port()
 	}
 	r.urls = turnURLs(cfg, tc, turnPorts{plain: plain, secure: secure, https: publicHTTPSPort(cfg, port)})
+	r.nodeURLs = turnURLs(config.Config{}, tc, turnPorts{plain: plain})
 	if r.cfg.SharedPorts {
 		tc.Sockets = append(tc.Sockets, r.engine.share(node.RelayPort()))
 		tc.Listeners = append(tc.Listeners,
 			turn.Listener{Listener: port.TURN, Transport: turn.TCP}, turn.Listener{Listener: port.TURNTLS, Transport: turn.TLS})
 	}
 	tc.Media = mediaPort{node}
+	if r.clustered {
+		r.peers = newClusterPeers(&tc, local, media)
+	}
 	if r.server, err = turn.New(tc); err != nil {
 		return err
 	}

@@ -1,0 +1,214 @@
+package appliance
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/signaling/whip"
+	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/signaling/ws"
+)
+
+// The services that nodes forward requests to.
+const (
+	serviceSocket  = "socket"
+	serviceAPI     = "api"     // on the owner of a room
+	serviceAccount = "account" // on the node that verifies the DPoP proofs of an access token
+	serviceStreams = "streams"
+	serviceAdmin   = "admin"
+)
+
+// guessTimeout bounds the wait for other nodes to count an invalid meeting code.
+const guessTimeout = 500 * time.Millisecond
+
+// Route implements ws.Cluster.
+func (r *routing) Route(ctx context.Context, remote string, request wire.Request) (ws.Route, error) {
+	target, ok := r.findSocketTarget(ctx, request)
+	if !ok {
+		return ws.Route{}, nil // signaling refuses it
+	}
+	socket, err := r.proxy.DialSocket(r.tasks.Context(), serviceSocket, target, remote, wire.Subprotocol)
+	var refused *proxy.RefusedError
+	var body wire.HTTPError
+	switch {
+	case errors.As(err, &refused) && json.Unmarshal(refused.Body, &body) == nil && body.Error.Code != "":
+		return ws.Route{}, &body.Error
+	case err != nil:
+		return ws.Route{}, r.toRefusal(err)
+	case socket == nil: // a resume without a meeting is refused, and the join that follows is routed
+		return ws.Route{Local: target.Place || r.Running(target.Room)}, nil
+	}
+	r.sockets.Add(1)
+	return ws.Route{Upstream: socket.Conn, Lost: socket.Lost, Release: func() {
+		socket.Release()
+		r.sockets.Done()
+	}}, nil
+}
+
+// findSocketTarget returns the room of a join, knock or resume. Only a valid token places a room.
+func (r *routing) findSocketTarget(ctx context.Context, request wire.Request) (t proxy.Target, ok bool) {
+	var token string
+	switch q := request.(type) {
+	case *wire.Join:
+		token = q.Token
+	case *wire.Knock:
+		token = q.Token
+	case *wire.Resume:
+		room := q.Session[strings.LastIndexByte(q.Session, '_')+1:]
+		t.Room, ok = r.ids.Parse(room)
+		return t, ok
+	}
+	p, err := r.meetings.tokens.Seat(ctx, token)
+	t.Room, ok = r.ids.Parse(p.Room)
+	t.Place = true
+	return t, ok && err == nil
+}
+
+// ReportGuess implements ws.Cluster.
+func (r *routing) ReportGuess(ctx context.Context, remote string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), guessTimeout)
+	defer cancel()
+	r.guesses.Call(ctx, r.directory.Peers(), remote) // a node that misses one keeps its own count
+}
+
+// routeAPI returns the handler of /ws and /api/v1 in a cluster. api wraps sockets.
+//
+// All DPoP proofs of one access token are verified on one node, so that its replay cache and its
+// nonces hold for the cluster.
+func (r *routing) routeAPI(sockets *ws.Handler, api http.Handler) http.Handler {
+	r.guesses = proxy.NewProcedure(r.proxy, "guess", func(_ context.Context, remote string) (struct{}, error) {
+		sockets.CountGuess(remote)
+		return struct{}{}, nil
+	})
+	api = mountAt(ws.Patterns(), api)
+	local := r.repeatOnOwner(api)
+	r.proxy.Register(serviceSocket, http.HandlerFunc(sockets.ServeProxied))
+	r.proxy.Register(serviceAPI, api)
+	r.proxy.Register(serviceAccount, local)
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		scheme, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
+		if !strings.EqualFold(scheme, dpop.Scheme) || req.URL.Path == "/ws" {
+			local.ServeHTTP(w, req)
+		} else if err := r.proxy.Serve(w, req, serviceAccount, proxy.Target{Key: strings.TrimSpace(token)}, local); err != nil {
+			r.refuseAPI(w, err)
+		}
+	})
+}
+
+// mountAt serves h through a mux, which sets the pattern that the activity log records.
+func mountAt(patterns []string, h http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	for _, pattern := range patterns {
+		mux.Handle(pattern, h)
+	}
+	return mux
+}
+
+// ownedElsewhereKey is the context key of a *string in which claim notes a room of another node.
+type ownedElsewhereKey struct{}
+
+// repeatOnOwner serves a request here and, if it turns out to need a meeting of another node,
+// repeats it there. The path does not always name the room: a personal room follows from the account.
+func (r *routing) repeatOnOwner(api http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if req.URL.Path == "/ws" {
+			api.ServeHTTP(w, req)
+			return
+		}
+		body, _ := proxy.BufferBody(req) // if it is incomplete, the request is refused here
+		var elsewhere string
+		response := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
+		api.ServeHTTP(response, req.Clone(context.WithValue(req.Context(), ownedElsewhereKey{}, &elsewhere)))
+		if elsewhere == "" {
+			response.ServeHTTP(w, req)
+			return
+		}
+		req.Body = io.NopCloser(bytes.NewReader(body))
+		if err := r.proxy.Serve(w, req, serviceAPI, proxy.Target{Room: elsewhere}, response); err != nil {
+			r.refuseAPI(w, err)
+		}
+	})
+}
+
+// bufferedResponse records a response, and replays it as an http.Handler.
+type bufferedResponse struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func (b *bufferedResponse) Header() http.Header    { return b.header }
+func (b *bufferedResponse) WriteHeader(status int) { b.status = status }
+
+func (b *bufferedResponse) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	maps.Copy(w.Header(), b.header)
+	w.WriteHeader(b.status)
+	_, _ = b.WriteTo(w) // the client may have disconnected
+}
+
+func (r *routing) refuseAPI(w http.ResponseWriter, err error) {
+	refusal := r.describeFailure(err)
+	writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
+}
+
+// routeStreams returns the handler of WHIP and WHEP in a cluster.
+func (r *routing) routeStreams(streams http.Handler) http.Handler {
+	r.proxy.Register(serviceStreams, mountAt(whip.Patterns(), streams))
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		target, ok := r.findStreamTarget(req)
+		if !ok {
+			streams.ServeHTTP(w, req)
+		} else if err := r.proxy.Serve(w, req, serviceStreams, target, streams); err != nil {
+			refusal := r.describeFailure(err)
+			w.Header().Set("Access-Control-Allow-Origin", "*")
+			w.Header().Set("Access-Control-Expose-Headers", "Retry-After")
+			writeUnavailable(w, "application/problem+json", refusal, whip.Problem{
+				Title: http.StatusText(http.StatusServiceUnavailable), Status: http.StatusServiceUnavailable,
+				Detail: refusal.Message, Code: refusal.Code, Hint: refusal.Hint,
+			})
+		}
+	})
+}
+
+// findStreamTarget returns the room of a WHIP or WHEP request. Only an offer with a valid token
+// places a room.
+func (r *routing) findStreamTarget(req *http.Request) (t proxy.Target, ok bool) {
+	segments := strings.Split(req.URL.Path, "/") // "", protocol, room and perhaps a session
+	if len(segments) < 3 || req.Method == http.MethodOptions {
+		return t, false
+	}
+	if t.Room, ok = r.ids.Parse(segments[2]); ok && len(segments) == 3 && req.Method == http.MethodPost {
+		verify := r.meetings.tokens.Ingest
+		if segments[1] == "whep" {
+			verify = r.meetings.tokens.View
+		}
+		_, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
+		_, err := verify(req.Context(), strings.TrimSpace(token), t.Room)
+		t.Place = err == nil
+	}
+	return t, ok
+}
+
+// describeFailure is toRefusal for an error that is not nil.
+func (r *routing) describeFailure(err error) (refusal *wire.Error) {
+	errors.As(r.toRefusal(err), &refusal)
+	return refusal
+}
+
+func writeUnavailable(w http.ResponseWriter, contentType string, refusal *wire.Error, body any) {
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("Retry-After", strconv.Itoa((refusal.RetryAfterMs+999)/1000))
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_ = json.NewEncoder(w).Encode(body) // the client may have disconnected
+}
