@@ -64,7 +64,7 @@ type roomAdmission struct {
 
 // open takes a reference to a room, like enter, and loads its admission and encryption policies.
 func (s *Service) open(ctx context.Context, id string) (*room, *wire.Error) {
-	r, refusal := s.enter(id)
+	r, refusal := s.enter(ctx, id)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -126,6 +126,8 @@ func (a *roomAdmission) applyRejoinToken(ctx context.Context, p *Principal, toke
 // checkEntry returns the reason why a principal may not join, or nil. The room's lock is held.
 func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 	switch {
+	case a.room.departed.Load():
+		return refuseMoved()
 	case a.room.closed:
 		return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	case p.admitted:
@@ -141,17 +143,15 @@ func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 // updatePolicy stores a change in the Directory and then applies it.
 func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *wire.Error {
 	r := a.room
-	select {
-	case a.updating <- struct{}{}:
-	case <-ctx.Done():
-		return r.svc.public(ctx.Err(), "change the admission policy")
+	if err := acquire(ctx, a.updating); err != nil {
+		return r.svc.public(err, "change the admission policy")
 	}
 	defer func() { <-a.updating }()
 	r.mu.Lock()
 	policy := Door{a.policy.Door, slices.Clone(a.policy.Barred)}
 	r.mu.Unlock()
 	change(&policy)
-	if err := r.svc.cfg.Directory.SetDoor(ctx, r.id, policy); err != nil {
+	if err := callOutside(ctx, func() error { return r.svc.cfg.Directory.SetDoor(ctx, r.id, policy) }); err != nil {
 		return r.svc.public(err, "change the admission policy")
 	}
 	r.mu.Lock()

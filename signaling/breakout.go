@@ -234,21 +234,33 @@ func (b *roomBreakouts) commitMove(sess *Session, breakoutID string, rollback bo
 
 // setTimer schedules closeNow; 0 seconds cancels it. The room's lock is held.
 func (b *roomBreakouts) setTimer(seconds int) {
+	var at time.Time
+	if seconds > 0 {
+		at = time.Now().Add(time.Duration(seconds) * time.Second)
+	}
+	b.setDeadline(at)
+}
+
+// setDeadline schedules closeNow; the zero time cancels it. The room's lock is held.
+func (b *roomBreakouts) setDeadline(at time.Time) {
 	r := b.room
 	if b.timer != nil && b.timer.Stop() {
 		r.svc.work.Done()
 	}
 	b.timer = nil
 	b.timerID++
-	b.set.SetDeadline(time.Time{})
-	if seconds == 0 {
+	if b.set.SetDeadline(at); at.IsZero() {
 		return
 	}
-	timerID, delay := b.timerID, time.Duration(seconds)*time.Second
-	b.set.SetDeadline(time.Now().Add(delay))
+	timerID := b.timerID
 	r.svc.work.Add(1)
-	b.timer = time.AfterFunc(delay, func() {
+	b.timer = time.AfterFunc(time.Until(at), func() {
 		defer r.svc.work.Done()
+		ctx, endOperation, refusal := r.beginOperation(context.Background())
+		if refusal != nil {
+			return
+		}
+		defer endOperation()
 		r.mu.Lock()
 		current := b.timerID == timerID
 		if current {
@@ -256,7 +268,7 @@ func (b *roomBreakouts) setTimer(seconds int) {
 		}
 		r.mu.Unlock()
 		if current {
-			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
 			_ = b.closeNow(ctx) // failures are logged
 		}

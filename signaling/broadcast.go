@@ -47,7 +47,23 @@ type viewer struct {
 
 	// Guarded by the room's lock.
 	endpoint Endpoint // nil until it has joined the conference
+	stream   *Stream  // the same
 	ended    bool
+}
+
+func newAudience(sess *Session) *audience {
+	return &audience{
+		session: sess, refresh: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
+		viewers: map[sfu.ParticipantID]*viewer{},
+	}
+}
+
+func newViewer(id sfu.ParticipantID) *viewer {
+	return &viewer{id: id, gone: make(chan struct{}), subscriptions: broadcast.Subscriptions{}}
+}
+
+func (b *roomBroadcast) newStream(v *viewer, e Endpoint, ice []wire.ICEServer) *Stream {
+	return &Stream{room: b.room, id: string(v.id), ice: ice, endpoint: e, done: v.gone, close: func() { b.removeViewer(v) }}
 }
 
 // Watch adds a viewer to the room's broadcast and returns the answer to its offer.
@@ -69,31 +85,36 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		return nil, nil, refusal
 	}
 	room.encryption.awaitPlaintext(ctx)
-	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{Participant: v.id, Offer: r.Offer})
+	ctx, endOperation, refusal := room.beginOperation(ctx)
+	if refusal != nil {
+		b.removeViewer(v)
+		return nil, nil, refusal
+	}
+	defer endOperation()
+	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{Participant: v.id, Offer: r.Offer, Standbys: room.meeting.currentStandbys()})
 	if err != nil {
 		b.removeViewer(v)
-		return nil, nil, s.public(err, "accept the offer")
+		return nil, nil, room.refuseJoin(err, "accept the offer")
 	}
-	if !b.attachEndpoint(v, endpoint) {
+	stream := b.newStream(v, endpoint, ice)
+	if !b.attachStream(v, stream) {
 		b.closeEndpoint(v, endpoint)
-		return nil, nil, refuse(wire.RoomClosed, "the broadcast was ended", "")
+		return nil, nil, room.refuseJoin(refuse(wire.RoomClosed, "the broadcast was ended", ""), "accept the offer")
 	}
 	s.counters.views.Add(1)
 	s.log.Info("signaling: viewer joined", slog.String("room", room.id), slog.String("viewer", string(v.id)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))
-	return &Stream{
-		svc: s, id: string(v.id), ice: ice, endpoint: endpoint, done: v.gone, close: func() { b.removeViewer(v) },
-	}, answer, nil
+	return stream, answer, nil
 }
 
 // addViewer reserves a slot for a viewer, and starts the broadcast for the first one. On success
 // the viewer owns the caller's reference to the room.
 func (b *roomBroadcast) addViewer() (*viewer, *wire.Error) {
 	s := b.room.svc
-	if _, refusal := s.enter(b.room.id); refusal != nil { // the reference of a new roster entry
-		return nil, refusal
+	if !b.room.retain() { // the reference of a new roster entry
+		return nil, refuseMoved()
 	}
-	v := &viewer{id: sfu.ParticipantID(id.New("v_")), gone: make(chan struct{}), subscriptions: broadcast.Subscriptions{}}
+	v := newViewer(sfu.ParticipantID(id.New("v_")))
 	started, refusal := b.reserveSlot(v)
 	if !started {
 		s.exit(b.room)
@@ -114,6 +135,8 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
+	case r.departed.Load():
+		return false, refuseMoved()
 	case r.closed:
 		return false, refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
 	case b.state.Blocked():
@@ -127,10 +150,7 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 		if refusal := r.encryption.addCause(string(sess.participant), wire.FallbackCause{Kind: wire.FallbackWHEP}); refusal != nil {
 			return false, refusal
 		}
-		b.audience = &audience{
-			session: sess, refresh: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
-			viewers: map[sfu.ParticipantID]*viewer{},
-		}
+		b.audience = newAudience(sess)
 		sess.broadcast, sess.seated = b.audience, true
 		r.members[sess.participant] = sess
 		r.seated = append(r.seated, sess)
@@ -140,14 +160,14 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 	return started, nil
 }
 
-// attachEndpoint starts sending to a viewer. It reports false if the viewer was already removed.
-func (b *roomBroadcast) attachEndpoint(v *viewer, e Endpoint) bool {
+// attachStream starts sending to a viewer. It reports false if the viewer was already removed.
+func (b *roomBroadcast) attachStream(v *viewer, stream *Stream) bool {
 	b.room.mu.Lock()
 	defer b.room.mu.Unlock()
 	if v.ended {
 		return false
 	}
-	v.endpoint = e
+	v.endpoint, v.stream = stream.endpoint, stream
 	b.refreshProgram()
 	return true
 }
@@ -196,7 +216,8 @@ func (b *roomBroadcast) removeViewer(v *viewer) {
 	endpoint := v.endpoint
 	v.endpoint = nil
 	r.mu.Unlock()
-	if endpoint != nil {
+	r.output.requestCheckpoint()
+	if endpoint != nil && !r.departed.Load() {
 		b.closeEndpoint(v, endpoint)
 	}
 	r.svc.viewers.Add(-1)
@@ -253,7 +274,7 @@ func (b *roomBroadcast) updateViewers(a *audience) {
 		}
 		program, endpoints := b.selectProgram(a)
 		for v, e := range endpoints {
-			if err := v.applyProgram(e, program); err != nil {
+			if err := v.applyProgram(e, program); err != nil && !b.room.departed.Load() {
 				_ = b.room.svc.public(err, "update a viewer's subscriptions")
 			}
 		}

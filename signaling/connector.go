@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -35,6 +36,7 @@ type ConnectorSession interface {
 	// epoch's keys are escrowed.
 	EnterEpoch(ctx context.Context, epoch int64, message string) error
 	// StartRecording starts to record the meeting's ciphertext. Recorder.StopRecording ends that.
+	// After a takeover the recording is running already, and the session joins it.
 	StartRecording(ctx context.Context) error
 	// Done is closed when the connection to the connector is lost.
 	Done() <-chan struct{}
@@ -53,7 +55,7 @@ const (
 type roomConnector struct {
 	ConnectorAssignment
 	room      *room
-	session   ConnectorSession
+	session   ConnectorSession // nil until it is open
 	events    chan wire.Event
 	dismissed chan struct{}
 	dismiss   func() // closes dismissed; may be called more than once
@@ -61,6 +63,60 @@ type roomConnector struct {
 	// Guarded by the room's lock.
 	recording bool // the SFU has been asked to record
 	failed    bool
+
+	reattaching bool // the recording runs, but the session has not been told; owned by the goroutine
+}
+
+func newConnector(r *room, a ConnectorAssignment) *roomConnector {
+	c := &roomConnector{ConnectorAssignment: a, room: r, events: make(chan wire.Event, connectorQueue), dismissed: make(chan struct{})}
+	c.dismiss = sync.OnceFunc(func() { close(c.dismissed) })
+	return c
+}
+
+func (c *roomConnector) isDismissed() bool {
+	select {
+	case <-c.dismissed:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *roomConnector) open(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, connectorOpenTimeout)
+	defer cancel()
+	session, err := c.room.svc.cfg.Connector.Open(ctx, c.ConnectorAssignment)
+	if err == nil {
+		c.session = session
+	}
+	return err
+}
+
+// reattach replaces the connector of the meeting's previous node with this node's, under the same
+// participant id. The sponsor adds it to the group again; if that fails, the recording ends. The
+// room's lock is held, and the connector has its reference to the room.
+func (c *roomConnector) reattach() {
+	r, s := c.room, c.room.svc
+	group.ResetConnector(r.encryption.group, c.Participant)
+	active, dismissed := r.recording.Active, c.isDismissed()
+	c.recording = c.recording && (active || dismissed)
+	c.reattaching = c.recording
+	s.work.Go(func() {
+		defer s.exit(r)
+		var err error
+		switch {
+		case dismissed && active:
+			err = errors.New("the connector failed on the previous node")
+		case dismissed:
+		case s.cfg.Connector == nil:
+			err = errors.New("this node has no recording connector")
+		default:
+			if err = c.open(context.Background()); err == nil {
+				err = c.followGroup()
+			}
+		}
+		c.leave(err)
+	})
 }
 
 // recordWithConnector admits the connector for a host. It reports false if the recording is to be
@@ -79,15 +135,8 @@ func (e *roomEncryption) recordWithConnector(ctx context.Context, host string) (
 	case refusal != nil || active || s.cfg.Connector == nil:
 		return false, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectorOpenTimeout)
-	defer cancel()
-	c := &roomConnector{
-		ConnectorAssignment: ConnectorAssignment{Room: r.id, Participant: id.New("p_"), Sponsor: host},
-		room:                r, events: make(chan wire.Event, connectorQueue), dismissed: make(chan struct{}),
-	}
-	c.dismiss = sync.OnceFunc(func() { close(c.dismissed) })
-	var err error
-	if c.session, err = s.cfg.Connector.Open(ctx, c.ConnectorAssignment); err != nil {
+	c := newConnector(r, ConnectorAssignment{Room: r.id, Participant: id.New("p_"), Sponsor: host})
+	if err := callOutside(ctx, func() error { return c.open(ctx) }); err != nil {
 		s.log.Warn("signaling: recording connector unavailable", slog.String("room", r.id), slog.Any("error", err))
 		return false, nil
 	}
@@ -136,11 +185,14 @@ func (c *roomConnector) enqueueEvent(event wire.Event) {
 // join lists the connector and starts its goroutine.
 func (c *roomConnector) join() *wire.Error {
 	r, s := c.room, c.room.svc
-	if _, refusal := s.enter(r.id); refusal != nil {
-		return refusal
+	if !r.retain() {
+		return refuseMoved()
 	}
 	r.mu.Lock()
-	refusal := r.encryption.group.JoinConnector(c.Participant, c.Sponsor)
+	refusal := refuseMoved()
+	if !r.departed.Load() {
+		refusal = r.encryption.group.JoinConnector(c.Participant, c.Sponsor)
+	}
 	if refusal == nil {
 		r.encryption.connector = c
 		r.sendToAll(everywhere, &wire.Joined{Participant: c.describe()})
@@ -234,12 +286,7 @@ func (c *roomConnector) offerKeyPackage(ctx context.Context) error {
 func (c *roomConnector) startWhenDecryptable(firstEpoch int64) (<-chan struct{}, error) {
 	r, e := c.room, &c.room.encryption
 	r.mu.Lock()
-	select {
-	case <-c.dismissed:
-		firstEpoch = 0
-	default:
-	}
-	if c.recording || firstEpoch == 0 {
+	if c.recording && !c.reattaching || firstEpoch == 0 || c.isDismissed() || r.departed.Load() {
 		r.mu.Unlock()
 		return nil, nil
 	}
@@ -247,7 +294,7 @@ func (c *roomConnector) startWhenDecryptable(firstEpoch int64) (<-chan struct{},
 		defer r.mu.Unlock()
 		return e.nextChange(), nil
 	}
-	c.recording = true
+	c.recording, c.reattaching = true, false
 	r.mu.Unlock()
 	if err := c.call(c.session.StartRecording); err != nil {
 		return nil, fmt.Errorf("start the recording: %w", err)
@@ -258,6 +305,9 @@ func (c *roomConnector) startWhenDecryptable(firstEpoch int64) (<-chan struct{},
 
 // stopRecording returns when the SFU's event about the end has been handled.
 func (c *roomConnector) stopRecording(ctx context.Context) error {
+	if c.room.svc.cfg.Recorder == nil || c.room.departed.Load() {
+		return errors.New("the recording is not on this node")
+	}
 	if err := c.room.svc.cfg.Recorder.StopRecording(ctx, c.Room); err != nil {
 		return err
 	}
@@ -283,7 +333,9 @@ func (c *roomConnector) leave(failure error) {
 		r.log.Warn("signaling: recording connector failed", slog.String("room", r.id), slog.Any("error", failure))
 		announced = announced && c.call(c.stopRecording) == nil
 	}
-	_ = c.session.Close() // all that it has escrowed is on disk
+	if c.session != nil {
+		_ = c.session.Close() // all that it has escrowed is on disk
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !announced {

@@ -117,7 +117,7 @@ func (e *roomEncryption) addCause(key string, c wire.FallbackCause) *wire.Error 
 func (e *roomEncryption) awaitPlaintext(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, plaintextWait)
 	defer cancel()
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && !e.room.departed.Load() {
 		e.room.mu.Lock()
 		at, plaintext := e.group.PlaintextAt()
 		changed := e.nextChange()
@@ -145,7 +145,10 @@ func (e *roomEncryption) startRecording(ctx context.Context, start func() error)
 	if refusal != nil {
 		return refusal
 	}
-	e.awaitPlaintext(ctx)
+	yieldAfter(ctx, 0, func() { e.awaitPlaintext(ctx) })
+	if r.departed.Load() {
+		return refuseMoved()
+	}
 	err := start()
 	if err != nil {
 		r.mu.Lock()

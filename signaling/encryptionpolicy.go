@@ -72,11 +72,11 @@ type EncryptionMinimums interface {
 	MinimumEncryption(ctx context.Context, domain string) EncryptionPolicy
 }
 
-func (c *Config) minimumEncryption(ctx context.Context, domain string) EncryptionPolicy {
+func (c *Config) minimumEncryption(ctx context.Context, domain string) (minimum EncryptionPolicy) {
 	if minimums, ok := c.Accounts.(EncryptionMinimums); ok {
-		return minimums.MinimumEncryption(ctx, domain)
+		yieldAfter(ctx, 0, func() { minimum = minimums.MinimumEncryption(ctx, domain) })
 	}
-	return EncryptionPolicy{}
+	return minimum
 }
 
 // EncryptionPolicies stores the encryption policies of rooms. Rooms implements it.
@@ -302,10 +302,8 @@ func (e *roomEncryption) handleSetPolicy(ctx context.Context, sess *Session, q *
 // forget it in a restart.
 func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wire.Error {
 	r := e.room
-	select {
-	case e.updating <- struct{}{}:
-	case <-ctx.Done():
-		return r.svc.public(ctx.Err(), "change the encryption policy")
+	if err := acquire(ctx, e.updating); err != nil {
+		return r.svc.public(err, "change the encryption policy")
 	}
 	defer func() { <-e.updating }()
 	r.mu.Lock()
@@ -317,7 +315,7 @@ func (e *roomEncryption) setPolicy(ctx context.Context, p EncryptionPolicy) *wir
 	if refusal != nil {
 		return refusal
 	}
-	err := r.svc.cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, r.id, p)
+	err := callOutside(ctx, func() error { return r.svc.cfg.EncryptionPolicies.SetEncryptionPolicy(ctx, r.id, p) })
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {

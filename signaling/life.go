@@ -81,7 +81,9 @@ func (l *lives) note(e LifeEvent) {
 	if l.to == nil {
 		return
 	}
-	e.At = time.Now()
+	if e.At.IsZero() {
+		e.At = time.Now()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.waiting) >= waitingLife {
@@ -124,25 +126,22 @@ func (l *lives) finish() {
 
 // arrived notes that the session has its seat. The room's lock is held.
 func (sess *Session) arrived() {
-	r, l := sess.room, &sess.svc.lives
-	if l.to == nil {
-		return
-	}
+	r := sess.room
 	if r.people() == 1 {
-		l.note(LifeEvent{Type: MeetingStarted, Room: r.id})
+		r.output.noteLife(LifeEvent{Type: MeetingStarted, Room: r.id})
 	}
-	l.note(LifeEvent{Type: ParticipantJoined, Room: r.id, Who: sess.person()})
+	r.output.noteLife(LifeEvent{Type: ParticipantJoined, Room: r.id, Who: sess.person()})
 }
 
 // departed notes that it has none any more. The room's lock is held.
 func (sess *Session) departed(why wire.LeftReason) {
-	r, l := sess.room, &sess.svc.lives
-	if l.to == nil || sess.broadcast != nil {
+	r := sess.room
+	if sess.broadcast != nil {
 		return
 	}
-	l.note(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
+	r.output.noteLife(LifeEvent{Type: ParticipantLeft, Room: r.id, Who: sess.person(), Why: string(why), For: time.Since(sess.since)})
 	if r.people() == 0 {
-		l.note(LifeEvent{Type: MeetingEnded, Room: r.id})
+		r.output.noteLife(LifeEvent{Type: MeetingEnded, Room: r.id})
 	}
 }
 
@@ -159,7 +158,7 @@ func (sess *Session) moderated(what string, whom *Session) {
 	if whom != nil {
 		e.Who = whom.person()
 	}
-	sess.svc.lives.note(e)
+	sess.room.output.noteLife(e)
 }
 
 // opened notes that somebody has got the link of a meeting.

@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/netip"
@@ -32,6 +33,7 @@ type Link struct {
 	// mu is a leaf: it may be taken with a room's lock held, and nothing is taken or called with it held.
 	mu       sync.Mutex
 	out      []queuedFrame
+	held     heldFrames // follow out
 	bytes    int
 	most     int // frames in out before the connection counts as too slow
 	mostSize int // and bytes
@@ -48,6 +50,8 @@ type queuedFrame struct {
 	encoded []byte // nil for an event
 	event   wire.Body
 	seq     int64
+
+	stateless bool // need not wait for a commit
 }
 
 // Carrier sends frames, or closes the connection as instructed. An error means that nothing more
@@ -100,7 +104,7 @@ func (l *Link) late() {
 func (l *Link) Receive(ctx context.Context, frame []byte) {
 	f, refusal := wire.Decode(frame)
 	if refusal != nil {
-		l.reply(f.ID, &wire.Failure{Error: *refusal})
+		l.replyNow(f.ID, &wire.Failure{Error: *refusal})
 		l.strike()
 		return
 	}
@@ -112,7 +116,7 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 	switch r := f.Request.(type) {
 	case *wire.Join:
 		if err = l.svc.join(ctx, l, f.ID, r); err == nil && l.lobby != nil {
-			l.lobby.withdraw(l.knockID)
+			l.lobby.withdraw(l.knockID, l)
 		}
 	case *wire.Knock:
 		err = l.svc.knock(ctx, l, f.ID, r)
@@ -123,13 +127,13 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 			err = outside()
 			break
 		}
-		l.reply(f.ID, &wire.PingOK{})
+		l.replyNow(f.ID, &wire.PingOK{})
 	default:
 		err = outside()
 	}
 	if err != nil {
 		l.svc.refused(l, err)
-		l.reply(f.ID, &wire.Failure{Error: *err})
+		l.replyNow(f.ID, &wire.Failure{Error: *err})
 		l.strike()
 	}
 }
@@ -162,9 +166,9 @@ func (l *Link) take() (frames [][]byte, closing *Closing, ok bool) {
 		}
 		frames = append(frames, f.encoded)
 	}
-	l.out, l.bytes = nil, 0
-	if len(frames) > 0 {
-		return frames, nil, true
+	l.out, l.bytes, l.held.batchFrames, l.held.batchBytes = nil, 0, 0, 0
+	if len(frames) > 0 || len(l.held.frames) > 0 {
+		return frames, nil, len(frames) > 0
 	}
 	return nil, l.closing, l.closing != nil
 }
@@ -201,9 +205,11 @@ func (l *Link) Disconnect() {
 	if carrying != nil {
 		<-carrying
 	}
-	l.shut(wire.CloseNormal, "")
+	l.mu.Lock()
+	l.dropHeld(*cmp.Or(l.closing, &Closing{Code: wire.CloseNormal}))
+	l.mu.Unlock()
 	if l.lobby != nil {
-		l.lobby.withdraw(l.knockID)
+		l.lobby.withdraw(l.knockID, l)
 	}
 	l.deadline.Stop()
 	if l.session != nil {
@@ -212,11 +218,11 @@ func (l *Link) Disconnect() {
 	l.svc.disconnected(l)
 }
 
-// seated marks the connection as joined. Called with the room's lock held.
-func (l *Link) seated() {
+// attach marks the connection as joined to a room or its lobby. The room's lock is held.
+func (l *Link) attach(r *room) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.joined = true
+	l.joined, l.held.hold = true, r.output
 }
 
 // unseated gives the connection of somebody who was let in as long to join as a new one has. Called with the room's lock held.
@@ -240,7 +246,7 @@ func (l *Link) pushEvent(event wire.Body, seq int64, now bool) {
 func (l *Link) stir() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.out) > 0 {
+	if len(l.out)+len(l.held.frames) > 0 {
 		l.signal()
 	}
 }
@@ -257,16 +263,20 @@ func (l *Link) push(frames ...[]byte) {
 
 // queue is called with the lock held.
 func (l *Link) queue(f queuedFrame) {
-	if l.closing != nil {
+	if l.closing != nil || l.holdBack(f) {
 		return
 	}
 	l.out = append(l.out, f)
-	l.bytes += len(f.encoded) + f.event.Len()
-	if len(l.out) > l.most || l.bytes > l.mostSize {
+	l.bytes += f.size()
+	l.checkLag()
+}
+
+// checkLag closes the connection of a client that reads too slowly. The lock is held.
+func (l *Link) checkLag() {
+	if len(l.out) > l.most+l.held.batchFrames || l.bytes > l.mostSize+l.held.batchBytes {
 		l.out, l.bytes = nil, 0
-		l.closing = &Closing{wire.CloseSlow, "client reads too slowly"}
 		l.svc.counters.slow.Add(1)
-		l.signal()
+		l.dropHeld(Closing{wire.CloseSlow, "client reads too slowly"})
 	}
 }
 
@@ -287,13 +297,22 @@ func (l *Link) shut(code int, reason string) {
 	defer l.mu.Unlock()
 	if l.closing == nil {
 		l.closing = &Closing{code, reason}
+		l.holdBack(queuedFrame{})
 		l.signal()
 	}
 }
 
-// signal sees to it that somebody sends. Called with the lock held.
+// signal has the queued frames sent, and the held ones committed. The lock is held.
 func (l *Link) signal() {
-	if l.carrier != nil && l.carrying == nil {
+	if len(l.held.frames) > 0 {
+		l.held.hold.requestCheckpoint()
+	}
+	l.startCarrier()
+}
+
+// startCarrier starts the sending goroutine if there is something to send. The lock is held.
+func (l *Link) startCarrier() {
+	if l.carrier != nil && l.carrying == nil && (len(l.out) > 0 || l.closing != nil && len(l.held.frames) == 0) {
 		l.carrying = make(chan struct{})
 		go l.carry(l.carrying)
 	}

@@ -2,6 +2,7 @@ package signaling
 
 import (
 	"context"
+	"crypto/sha256"
 	"log/slog"
 	"time"
 
@@ -19,7 +20,10 @@ const lobbyFactor = 4
 type roomLobby struct {
 	room  *room
 	queue lobby.Queue
-	links map[string]*Link // by knock id
+	links map[string]*Link // by knock id; after a takeover, none until the client knocks again
+
+	decisions lobby.Decisions
+	timer     *time.Timer // withdraws the clients that have not knocked again; nil if none is set
 }
 
 // knock puts a client into the lobby. On success the reply is queued.
@@ -44,6 +48,14 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 		name = p.Name
 	}
 	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli()}
+	if q.ResumeToken != "" {
+		if knock, ok := r.lobby.reattach(l, reqID, q.ResumeToken); ok {
+			s.exit(r) // the entry has its own reference
+			l.lobby, l.knockID = &r.lobby, knock
+			s.joined(l)
+			return nil
+		}
+	}
 	if refusal := r.lobby.enqueue(l, reqID, k, p); refusal != nil {
 		s.exit(r)
 		return refusal
@@ -66,19 +78,74 @@ func (lb *roomLobby) enqueue(l *Link, reqID int64, k wire.Knocker, p Principal) 
 	case refusal.Code != wire.InLobby:
 		return refusal
 	}
+	secret := id.Secret()
 	e := lobby.Entry{
-		Knocker: k, Source: l.from, Role: p.pass.Role, Holder: p.pass.Holder, PassID: p.pass.ID,
+		Knocker: k, Source: l.from, Resume: sha256.Sum256([]byte(secret)), Role: p.pass.Role, Holder: p.pass.Holder, PassID: p.pass.ID,
 		Hosted: len(r.hosts()) > 0, LastSeq: 1,
 	}
 	if !lb.queue.Add(e, lobbyFactor*r.svc.cfg.Participants) {
 		return &wire.Error{Code: wire.RoomFull, Message: "the lobby is full", Hint: "try again later", RetryAfterMs: 10000}
 	}
 	lb.links[k.Knock] = l
-	l.seated()
-	l.reply(reqID, &wire.KnockOK{Knock: k.Knock})
+	l.attach(r)
+	l.reply(reqID, &wire.KnockOK{Knock: k.Knock, ResumeToken: secret})
 	lb.sendEvent(l, e.LastSeq, &wire.Lobby{State: wire.LobbyWaiting, Hosted: e.Hosted})
 	r.sendToHosts(&wire.Knocked{Knocker: k})
 	return nil
+}
+
+// reattach continues an earlier knock on a new connection, or repeats its decision. It reports false
+// if the token names neither.
+func (lb *roomLobby) reattach(l *Link, reqID int64, token string) (knock string, ok bool) {
+	r, resume := lb.room, sha256.Sum256([]byte(token))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.departed.Load() {
+		return "", false
+	}
+	if d, ok := lb.decisions.Find(resume, time.Now()); ok {
+		l.attach(r)
+		l.reply(reqID, &wire.KnockOK{Knock: d.Knock, ResumeToken: token})
+		lb.sendDecision(l, 1, &wire.Lobby{State: d.State, Hosted: true, Pass: d.Pass})
+		return d.Knock, true
+	}
+	e, ok := lb.queue.Reattach(resume, len(r.hosts()) > 0)
+	if !ok {
+		return "", false
+	}
+	if old := lb.links[e.Knock]; old != nil {
+		old.shut(wire.CloseTakenOver, "continued by another connection")
+	}
+	lb.links[e.Knock] = l
+	l.attach(r)
+	l.reply(reqID, &wire.KnockOK{Knock: e.Knock, ResumeToken: token})
+	lb.sendEvent(l, e.LastSeq, &wire.Lobby{State: wire.LobbyWaiting, Hosted: e.Hosted})
+	return e.Knock, true
+}
+
+// awaitDetached gives the clients of a restored queue the resume window to knock again. The room's
+// lock is held.
+func (lb *roomLobby) awaitDetached() {
+	if lb.queue.Len() > 0 {
+		lb.timer = time.AfterFunc(lb.room.svc.cfg.ResumeWindow, lb.withdrawDetached)
+	}
+}
+
+// stopTimer undoes awaitDetached. The room's lock is held.
+func (lb *roomLobby) stopTimer() {
+	if lb.timer != nil {
+		lb.timer.Stop()
+	}
+}
+
+// withdrawDetached removes the clients that have no connection.
+func (lb *roomLobby) withdrawDetached() {
+	lb.room.mu.Lock()
+	knocks := lb.queue.Knockers()
+	lb.room.mu.Unlock()
+	for _, k := range knocks {
+		lb.withdraw(k.Knock, nil)
+	}
 }
 
 func (lb *roomLobby) contains(knock string) bool {
@@ -87,9 +154,10 @@ func (lb *roomLobby) contains(knock string) bool {
 	return lb.queue.Contains(knock)
 }
 
-// withdraw removes a client that has disconnected, or has joined without a host's decision.
-func (lb *roomLobby) withdraw(knock string) {
-	lb.dequeue(knock, &wire.Lobby{State: wire.LobbyGone}, "")
+// withdraw removes a client that has disconnected, or has joined without a host's decision, unless
+// its knock has moved to another connection than l.
+func (lb *roomLobby) withdraw(knock string, l *Link) {
+	lb.dequeue(knock, func(current *Link) bool { return current == l }, &wire.Lobby{State: wire.LobbyGone}, "")
 }
 
 func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (wire.Reply, *wire.Error) {
@@ -124,7 +192,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 				return missing, r.svc.public(err, "issue a rejoin token")
 			}
 		}
-		if lb.dequeue(e.Knock, outcome, by) {
+		if lb.dequeue(e.Knock, nil, outcome, by) {
 			r.log.Info("signaling: lobby request resolved", slog.String("room", r.id), slog.String("knock", e.Knock),
 				slog.String("state", string(state)), slog.String("by", by))
 		}
@@ -133,30 +201,41 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 }
 
 // dequeue removes a client, announces the outcome and releases the client's reference to the room.
-// It reports false if the client was no longer waiting.
-func (lb *roomLobby) dequeue(knock string, outcome *wire.Lobby, by string) bool {
+// It reports false if the client was no longer waiting, or if a condition on its connection is not
+// nil and not met.
+func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *wire.Lobby, by string) bool {
 	r := lb.room
 	r.mu.Lock()
-	e, ok := lb.queue.Remove(knock)
-	if !ok {
+	l := lb.links[knock]
+	if !lb.queue.Contains(knock) || condition != nil && !condition(l) {
 		r.mu.Unlock()
 		return false
 	}
-	l := lb.links[knock]
+	e, _ := lb.queue.Remove(knock)
 	delete(lb.links, knock)
 	r.sendToHosts(&wire.KnockOver{Knock: knock, State: outcome.State, By: by})
-	switch outcome.State {
-	case wire.LobbyGone:
-	case wire.LobbyAdmitted:
-		lb.sendEvent(l, e.LastSeq+1, outcome)
-		l.unseated()
-	default:
-		lb.sendEvent(l, e.LastSeq+1, outcome)
-		l.shut(wire.CloseRemoved, string(outcome.State))
+	if outcome.State != wire.LobbyGone {
+		lb.decisions.Add(lobby.Decision{
+			Knock: knock, Resume: e.Resume, Holder: e.Holder, State: outcome.State, Pass: outcome.Pass,
+			Expires: time.Now().Add(r.svc.cfg.ResumeWindow),
+		}, lobbyFactor*r.svc.cfg.Participants)
+		lb.sendDecision(l, e.LastSeq+1, outcome)
 	}
 	r.mu.Unlock()
 	r.svc.exit(r)
 	return true
+}
+
+// sendDecision ends the wait of a client, if it has a connection. The room's lock is held.
+func (lb *roomLobby) sendDecision(l *Link, seq int64, outcome *wire.Lobby) {
+	lb.sendEvent(l, seq, outcome)
+	switch {
+	case l == nil:
+	case outcome.State == wire.LobbyAdmitted:
+		l.unseated()
+	default:
+		l.shut(wire.CloseRemoved, string(outcome.State))
+	}
 }
 
 // updateHosted notifies waiting clients when the first host arrives or the last one leaves. The
@@ -172,7 +251,7 @@ func (lb *roomLobby) updateHosted() {
 
 // sendEvent sends an event to a waiting client, which has no session to number it.
 func (lb *roomLobby) sendEvent(l *Link, seq int64, e wire.Event) {
-	if body, ok := lb.room.encode(e); ok {
+	if body, ok := lb.room.encode(e); ok && l != nil {
 		l.push(body.Frame(nil, seq))
 	}
 }

@@ -8,12 +8,21 @@ import (
 
 // Event implements sfu.Observer: what happens in a conference becomes events of the sessions. It does not block.
 func (s *Service) Event(e sfu.Event) {
-	if e.Type == sfu.EventRecording && e.Recording != nil {
-		s.recorded(e.Conference, e.Recording)
-		return
+	switch r, due := routeEvent(s, e); {
+	case r != nil:
+		r.handleEvent(e)
+	case due && e.Type == sfu.EventRecording && e.Recording != nil:
+		s.recorded(nil, e.Conference, e.Recording)
 	}
-	r := s.room(e.Conference)
-	if r == nil {
+}
+
+func (r *room) handleEvent(e sfu.Event) {
+	switch e.Type {
+	case sfu.EventChanged, sfu.EventOffer, sfu.EventState: // also if no output is held: ICE state may have changed
+		defer r.output.requestCheckpoint()
+	}
+	if e.Type == sfu.EventRecording && e.Recording != nil {
+		r.svc.recorded(r, r.id, e.Recording)
 		return
 	}
 	if e.Type == sfu.EventOffer && e.Offer != nil {
@@ -23,6 +32,10 @@ func (s *Service) Event(e sfu.Event) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if e.Type == sfu.EventExported {
+		r.meeting.handleExported()
+		return
+	}
 	if e.Type == sfu.EventSpeaker {
 		r.speaks(e.Circle, string(e.Speaker))
 		return

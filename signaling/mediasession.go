@@ -28,6 +28,7 @@ type mediaSession struct {
 	offer    *sfu.Offer     // the latest; only its number is kept once it is answered
 	offerSeq int64          // of the event that carried it
 	answered bool
+	stream   *Stream // of a WHIP publisher
 }
 
 // codecs are what may be asked for, by the kind of media; the first is the default.
@@ -334,10 +335,8 @@ func (m *mediaSession) mute(ctx context.Context, r *wire.Mute) (wire.Reply, *wir
 // lockEndpoint returns the endpoint for an exclusive change. The owner and hosts may mute or move a
 // session concurrently, and the SFU and the roster must agree afterwards.
 func (m *mediaSession) lockEndpoint(ctx context.Context) (endpoint Endpoint, unlock func(), refusal *wire.Error) {
-	select {
-	case m.changing <- struct{}{}:
-	case <-ctx.Done():
-		return nil, nil, m.room.svc.public(ctx.Err(), "mute")
+	if err := acquire(ctx, m.changing); err != nil {
+		return nil, nil, m.room.svc.public(err, "mute")
 	}
 	unlock = func() { <-m.changing }
 	if endpoint, refusal = m.activeEndpoint(); refusal != nil {

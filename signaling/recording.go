@@ -9,17 +9,17 @@ import (
 )
 
 func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
-	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
+	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
 		return nil, sess.svc.public(err, "check the permission to record")
 	}
-	if err := sess.svc.record(ctx, sess.room.id, string(sess.participant)); err != nil {
+	if err := sess.svc.record(ctx, sess.room, string(sess.participant)); err != nil {
 		return nil, sess.svc.public(err, "record the meeting")
 	}
 	return &wire.RecordStartOK{}, nil
 }
 
 func (sess *Session) stopRecording(ctx context.Context) (wire.Reply, *wire.Error) {
-	if err := sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()); err != nil {
+	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
 		return nil, sess.svc.public(err, "check the permission to record")
 	}
 	if err := sess.svc.stopRecording(ctx, sess.room.id, string(sess.participant)); err != nil {
@@ -28,22 +28,18 @@ func (sess *Session) stopRecording(ctx context.Context) (wire.Reply, *wire.Error
 	return &wire.RecordStopOK{}, nil
 }
 
-func (s *Service) record(ctx context.Context, room, by string) error {
+// record starts a recording. The caller holds a reference to the room, whose policies are loaded.
+func (s *Service) record(ctx context.Context, r *room, by string) error {
 	if s.cfg.Recorder == nil {
 		return refuse(wire.Forbidden, "recording is disabled on this server", "ask the operator to enable it")
 	}
-	r, refusal := s.open(ctx, room)
-	if refusal != nil {
-		return refusal
-	}
-	defer s.exit(r)
 	if handled, err := r.encryption.recordWithConnector(ctx, by); handled {
 		return err
 	}
-	if err := r.encryption.startRecording(ctx, func() error { return s.cfg.Recorder.StartRecording(ctx, room, by) }); err != nil {
+	if err := r.encryption.startRecording(ctx, func() error { return s.cfg.Recorder.StartRecording(ctx, r.id, by) }); err != nil {
 		return err
 	}
-	s.log.Info("signaling: recording started", slog.String("room", room), slog.String("by", by))
+	s.log.Info("signaling: recording started", slog.String("room", r.id), slog.String("by", by))
 	return nil
 }
 
@@ -54,7 +50,8 @@ func (s *Service) stopRecording(ctx context.Context, room, by string) error {
 	if r := s.room(room); r != nil && r.encryption.dismissJoiningConnector() {
 		return nil
 	}
-	if err := s.cfg.Recorder.StopRecording(ctx, room); err != nil {
+	var err error
+	if Yield(ctx, func() { err = s.cfg.Recorder.StopRecording(ctx, room) }); err != nil { // it waits for the disk
 		return err
 	}
 	s.log.Info("signaling: recording stopped", slog.String("room", room), slog.String("by", by))
@@ -66,7 +63,12 @@ func (s *Service) StartRecording(ctx context.Context, room string) error {
 	if s.room(room) == nil {
 		return refuse(wire.NotFound, "the room has no active meeting", "")
 	}
-	return s.record(ctx, room, "")
+	r, refusal := s.open(ctx, room)
+	if refusal != nil {
+		return refusal
+	}
+	defer s.exit(r)
+	return s.record(ctx, r, "")
 }
 
 // StopRecording ends the recording of a live room on behalf of the administrator.
@@ -83,10 +85,9 @@ var recordingEnds = map[string]wire.RecordingEnd{
 	"limit": wire.RecordingFull, "disk-full": wire.RecordingFull,
 }
 
-// recorded takes what the media side says of a recording, and tells everybody. With the last participant's leaving both the room and its
-// recording end, in whatever order: the Witness hears of it all the same.
-func (s *Service) recorded(room string, v *sfu.Recording) {
-	r := s.room(room)
+// recorded announces the start or the end of a recording. When the last participant leaves, the
+// room may be gone before its recording ends; r is then nil, and the Witness is told all the same.
+func (s *Service) recorded(r *room, room string, v *sfu.Recording) {
 	state := wire.RecordingState{Active: v.Active, Since: v.StartedAt.UnixMilli(), By: v.By}
 	life := LifeEvent{Type: RecordingStarted, Room: room, By: Person{ID: v.By}}
 	if !v.Active {
@@ -99,12 +100,16 @@ func (s *Service) recorded(room string, v *sfu.Recording) {
 		}
 		life.Type, life.By, life.Why = RecordingEnded, Person{}, string(state.Ended)
 	}
-	s.lives.note(life)
 	if r == nil {
+		s.lives.note(life)
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if state.Active && r.recording.Active { // it continues after a takeover
+		return
+	}
+	r.output.noteLife(life)
 	r.recording = state
 	r.sendToAll(everywhere, &wire.Recording{Recording: state})
 	r.encryption.setRecording(state.Active)

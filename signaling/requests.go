@@ -11,7 +11,7 @@ import (
 // handle executes one request of the session, unless it was executed before: then its reply is sent again.
 func (sess *Session) handle(l *Link, f wire.Frame) {
 	if !sess.limiter.Allow() {
-		l.reply(f.ID, &wire.Failure{Error: wire.Error{
+		l.replyNow(f.ID, &wire.Failure{Error: wire.Error{
 			Code: wire.RateLimited, Message: "too many requests", Hint: "reduce the request rate and retry",
 			RetryAfterMs: max(1, 1000/sess.svc.cfg.RequestsPerSecond),
 		}})
@@ -31,7 +31,17 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 		l.push(frame)
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	if ping, ok := f.Request.(*wire.Ping); ok {
+		sess.acknowledge(ping.LastSeq)
+		l.replyNow(f.ID, &wire.PingOK{})
+		return
+	}
+	ctx, endOperation, refusal := sess.room.beginOperation(context.Background())
+	if refusal != nil {
+		return // the connection is about to be closed, and the client sends the request to the new owner
+	}
+	defer endOperation()
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	reply, err := sess.execute(ctx, f.Request)
 	if err != nil {
@@ -43,7 +53,7 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	}
 	sess.room.mu.Lock()
 	switch f.Request.(type) {
-	case *wire.Ping, *wire.History, *wire.E2EEReady: // may be executed again
+	case *wire.History, *wire.E2EEReady: // may be executed again
 	default:
 		sess.replies.add(f.ID, sess.events.last, frame)
 	}
@@ -130,22 +140,20 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return room.encryption.handleGroupRequest(sess, r)
 	case *wire.Restart:
 		return sess.media.restart(ctx)
-	case *wire.Ping:
-		return sess.ping(r)
 	case *wire.Leave:
 		return &wire.LeaveOK{}, nil
 	}
 	return nil, refuse(wire.Conflict, "this connection has already joined", "open a new connection for each session")
 }
 
-func (sess *Session) ping(r *wire.Ping) (wire.Reply, *wire.Error) {
+// acknowledge drops the events up to seq, and the replies that were sent before it.
+func (sess *Session) acknowledge(seq int64) {
 	sess.room.mu.Lock()
 	defer sess.room.mu.Unlock()
-	sess.events.forget(r.LastSeq)
-	if r.LastSeq <= sess.events.last {
-		sess.replies.forget(r.LastSeq)
+	sess.events.forget(seq)
+	if seq <= sess.events.last {
+		sess.replies.forget(seq)
 	}
-	return &wire.PingOK{}, nil
 }
 
 func (sess *Session) rename(q *wire.Rename) (wire.Reply, *wire.Error) {
@@ -201,7 +209,7 @@ func (sess *Session) limitRoomEvents() *wire.Error {
 
 // authorizeModeration asks the Policy whether the participant may moderate.
 func (sess *Session) authorizeModeration(ctx context.Context) *wire.Error {
-	if err := sess.svc.cfg.Policy.Moderate(ctx, sess.currentPrincipal()); err != nil {
+	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Moderate(ctx, sess.currentPrincipal()) }); err != nil {
 		return sess.svc.public(err, "check the permission to moderate")
 	}
 	return nil

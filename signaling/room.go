@@ -4,7 +4,10 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -17,6 +20,11 @@ type room struct {
 	id    string
 	log   *slog.Logger
 	users int // reference count; guarded by the Service's lock
+
+	meeting  *Meeting
+	output   *outputHold
+	gate     *semaphore.Weighted // see operation
+	departed atomic.Bool         // frozen or abandoned; set under mu
 
 	// mu guards the fields below, the state of the components, and the marked fields of every member.
 	// No callback of Config is called with it held. The lock of a Link may be taken under it.
@@ -43,7 +51,9 @@ func newRoom(s *Service, id string) *room {
 	r := &room{
 		svc: s, id: id, log: s.log,
 		members: map[sfu.ParticipantID]*Session{}, owners: map[string]*Session{}, speakers: map[string]string{},
+		output: newOutputHold(&s.lives), gate: semaphore.NewWeighted(gateSize),
 	}
+	r.meeting = &Meeting{room: r, done: make(chan struct{})}
 	r.admission = roomAdmission{room: r, updating: make(chan struct{}, 1)}
 	r.lobby = roomLobby{room: r, links: map[string]*Link{}}
 	r.encryption = roomEncryption{room: r, updating: make(chan struct{}, 1), capable: map[string]*Session{}}

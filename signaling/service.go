@@ -27,14 +27,16 @@ type Service struct {
 	rooms        map[string]*room
 	sessions     map[string]*Session
 	links        map[*Link]struct{}
+	transfers    transfers
 	waiting      int // of links, those not joined
 	waitingFrom  ratelimit.Shares
 	stopping     bool
 	retryAfterMs int
 	idle         chan struct{} // closed when stopping and the last link is gone
 
-	work      sync.WaitGroup // timers of breakout rooms, until they are through or stopped
-	closeOnce sync.Once
+	work        sync.WaitGroup // timers of breakout rooms, until they are through or stopped
+	activations sync.WaitGroup // calls of Standby.Activate
+	closeOnce   sync.Once
 }
 
 type counters struct {
@@ -75,7 +77,7 @@ func New(cfg Config, log *slog.Logger) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, log: log, rooms: map[string]*room{}, sessions: map[string]*Session{}, links: map[*Link]struct{}{},
-		idle: make(chan struct{}),
+		idle: make(chan struct{}), transfers: newTransfers(),
 	}
 	s.lives.to = cfg.Witness
 	return s, nil
@@ -106,6 +108,7 @@ func (s *Service) Stop(reason string, retryAfter time.Duration) {
 		sessions = append(sessions, sess)
 	}
 	s.mu.Unlock()
+	stopReplication(s)
 	s.log.Info("signaling: stopping", slog.String("reason", reason), slog.Int("sessions", len(sessions)))
 	for _, sess := range sessions {
 		sess.emit(&wire.Closing{Reason: reason, RetryAfterMs: s.retryAfterMs})
@@ -122,6 +125,8 @@ func (s *Service) Close() error {
 	s.closeOnce.Do(func() {
 		s.Stop("the server is shutting down", 0)
 		<-s.idle
+		s.activations.Wait()
+		stopReplication(s)
 		s.mu.Lock()
 		sessions := make([]*Session, 0, len(s.sessions))
 		for _, sess := range s.sessions {
@@ -168,40 +173,52 @@ func (s *Service) know(l *Link) {
 	}
 }
 
-// enter returns the room with that id for one more session, and makes it if need be.
-func (s *Service) enter(id string) (*room, *wire.Error) {
-	s.mu.Lock()
-	if s.stopping {
-		defer s.mu.Unlock()
-		return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
+// enter returns a room with one more reference, and creates it if need be.
+func (s *Service) enter(ctx context.Context, id string) (*room, *wire.Error) {
+	for {
+		s.mu.Lock()
+		r, creating := s.rooms[id], s.transfers.creating[id]
+		switch {
+		case s.stopping:
+			defer s.mu.Unlock()
+			return nil, &wire.Error{Code: wire.TooMany, Message: "the server is shutting down", Hint: "try again later", RetryAfterMs: s.retryAfterMs}
+		case creating != nil:
+		case r != nil:
+			r.users++
+			s.mu.Unlock()
+			return r, nil
+		default:
+			s.transfers.creating[id] = make(chan struct{})
+			s.mu.Unlock()
+			return createRoom(ctx, s, id)
+		}
+		s.mu.Unlock()
+		select {
+		case <-creating:
+		case <-ctx.Done():
+			return nil, s.public(ctx.Err(), "claim the room")
+		}
 	}
-	r := s.rooms[id]
-	fresh := r == nil
-	if fresh {
-		r = newRoom(s, id)
-		s.rooms[id] = r
-	}
-	r.users++
-	s.mu.Unlock()
-	if fresh {
-		s.log.Info("signaling: room opened", slog.String("room", id))
-	}
-	return r, nil
 }
 
-// exit gives back what enter took.
+// exit releases a reference to a room.
 func (s *Service) exit(r *room) {
 	s.mu.Lock()
 	r.users--
-	empty := r.users == 0
-	if empty {
+	empty, live := r.users == 0, s.rooms[r.id] == r
+	if empty && live {
 		delete(s.rooms, r.id)
 	}
 	s.mu.Unlock()
-	if empty {
-		r.mu.Lock()
-		r.breakouts.setTimer(0)
-		r.mu.Unlock()
+	if !empty {
+		return
+	}
+	r.mu.Lock()
+	r.breakouts.setTimer(0)
+	r.lobby.stopTimer()
+	r.mu.Unlock()
+	if live {
+		r.meeting.finish()
 		s.log.Info("signaling: room empty", slog.String("room", r.id))
 	}
 }
@@ -215,7 +232,9 @@ func (s *Service) register(sess *Session) {
 func (s *Service) unregister(sess *Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.sessions, sess.id)
+	if s.sessions[sess.id] == sess { // or the meeting has come back meanwhile
+		delete(s.sessions, sess.id)
+	}
 }
 
 // room returns a live room, nil if there is none.
@@ -296,7 +315,7 @@ func (s *Service) Remove(room, participant string) error {
 	if refusal := r.admission.removeParticipant(ctx, sess, wire.RemovedByAdmin); refusal != nil {
 		return refusal
 	}
-	return nil
+	return r.output.awaitCommit(ctx)
 }
 
 // CloseRoom closes a room permanently and ends its sessions.

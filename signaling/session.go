@@ -49,8 +49,8 @@ type Session struct {
 	ended   bool
 	link    *Link // nil while disconnected
 	remote  string
-	expiry  *time.Timer
-	absence int // incremented on every disconnect and resume
+	expiry  *resumeWait // nil while connected
+	absence int         // incremented on every disconnect and resume
 	events  eventLog
 	replies replyCache
 }
@@ -59,7 +59,7 @@ type Session struct {
 func newSession(r *room, p Principal, name, client, remote string) *Session {
 	cfg := &r.svc.cfg
 	sess := &Session{
-		svc: r.svc, room: r, id: id.New("s_"), participant: sfu.ParticipantID(id.New("p_")),
+		svc: r.svc, room: r, id: newSessionID(r.id), participant: sfu.ParticipantID(id.New("p_")),
 		principal: p, name: name, client: client, remote: remote, since: time.Now(),
 		limiter:          rate.NewLimiter(rate.Limit(cfg.RequestsPerSecond), cfg.RequestBurst),
 		roomEventLimiter: rate.NewLimiter(roomEventsPerSecond, roomEventBurst),
@@ -123,28 +123,36 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if cause != "" {
 		room.encryption.awaitPlaintext(ctx)
 	}
+	ctx, endOperation, refusal := room.beginOperation(ctx)
+	if refusal != nil {
+		sess.end(ending{})
+		return refusal
+	}
+	defer endOperation()
 	if r.Data && sess.media.dataAllowed {
 		sess.media.data = wire.DataOpen
 	}
 	endpoint, err := s.cfg.Media.Join(ctx, room.id, sfu.JoinOptions{
 		Participant: sess.participant, Label: name, Publish: publish, Data: sess.media.data != "", PassThrough: r.PERC != "",
+		Standbys: room.meeting.currentStandbys(),
 	})
 	if err != nil {
 		sess.end(ending{})
-		return s.public(err, "join the conference")
+		return room.refuseJoin(err, "join the conference")
 	}
 	ids, err := endpoint.Tracks(ctx)
 	if err != nil {
 		sess.media.closeEndpoint(endpoint)
 		sess.end(ending{})
-		return s.public(err, "join the conference")
+		return room.refuseJoin(err, "join the conference")
 	}
 	s.register(sess)
 	if !sess.sit(l, reqID, endpoint, publish, ids, terms) {
 		sess.media.closeEndpoint(endpoint)
+		sess.end(ending{})
 		<-sess.gone
 		s.unregister(sess)
-		return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+		return room.refuseEntry()
 	}
 	l.session = sess
 	s.joined(l)
@@ -246,9 +254,10 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if sess.ended {
+	if sess.ended || r.departed.Load() {
 		return false
 	}
+	r.lobby.decisions.RemoveHolder(sess.principal.Person())
 	sess.media.endpoint, sess.seated, sess.link = endpoint, true, l
 	ok := &wire.JoinOK{
 		Version: wire.Version, Session: sess.id, ResumeToken: t.secret, Participant: string(sess.participant), Role: sess.principal.Role,
@@ -276,7 +285,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 	r.broadcast.refreshProgram()
 	r.lobby.updateHosted()
 	ok.Roster = r.roster(sess.breakoutID)
-	l.seated()
+	l.attach(r)
 	l.reply(reqID, ok)
 	early, _ := sess.events.after(0) // the first offer may have been quicker
 	l.replay(early)
@@ -294,7 +303,12 @@ func (s *Service) resume(l *Link, reqID int64, r *wire.Resume) *wire.Error {
 	}
 	s.mu.Lock()
 	sess := s.sessions[r.Session]
+	room, _ := RoomOfSession(r.Session)
+	moving := s.transfers.isMoving(room)
 	s.mu.Unlock()
+	if sess == nil && moving {
+		return refuseMoved()
+	}
 	sum := sha256.Sum256([]byte(r.ResumeToken))
 	if sess == nil || subtle.ConstantTimeCompare(sum[:], sess.resume[:]) != 1 {
 		return sessionGone()
@@ -325,6 +339,9 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.departed.Load() {
+		return nil, 0, refuseMoved()
+	}
 	if sess.ended {
 		return nil, 0, sessionGone()
 	}
@@ -336,15 +353,16 @@ func (sess *Session) takeOver(l *Link, reqID, lastSeq int64) (old *Link, missed 
 		return nil, 0, sessionGone()
 	}
 	old, sess.link, sess.remote = sess.link, l, l.remote
+	shownAbsent := sess.expiry != nil && !sess.expiry.hidden
 	if sess.expiry != nil {
-		sess.expiry.Stop() // if it has fired, the next line stops it
+		sess.expiry.stop() // if it has fired, the next lines stop it
 		sess.expiry = nil
 		sess.absence++
 	}
-	l.seated()
+	l.attach(r)
 	l.reply(reqID, &wire.ResumeOK{Session: sess.id, Seq: sess.events.last})
 	l.replay(frames)
-	if old == nil {
+	if shownAbsent {
 		sess.report(&wire.Updated{Participant: sess.describe()})
 		r.encryption.setConnected(sess, true)
 	}
@@ -360,13 +378,8 @@ func (sess *Session) detach(l *Link) {
 		return
 	}
 	sess.link = nil
-	sess.absence++
-	this := sess.absence
-	sess.expiry = time.AfterFunc(sess.svc.cfg.ResumeWindow, func() {
-		sess.end(ending{reason: wire.LeftExpired, absence: this})
-	})
-	r.encryption.setConnected(sess, false)
-	sess.report(&wire.Updated{Participant: sess.describe()})
+	sess.expiry = &resumeWait{deadline: time.Now().Add(sess.svc.cfg.ResumeWindow)}
+	sess.expiry.showDisconnected(sess)
 }
 
 // end gives the seat up: the others are told, the connection is closed, the endpoint too. The first call counts; later ones return
@@ -382,16 +395,18 @@ func (sess *Session) end(how ending) {
 		sess.sendEvent(how.final)
 	}
 	sess.ended = true
-	link, endpoint, expiry, seated := sess.link, sess.media.endpoint, sess.expiry, sess.seated
+	link, endpoint, seated := sess.link, sess.media.endpoint, sess.seated
+	if r.departed.Load() { // the session goes on elsewhere, and with it any endpoint on a third node
+		endpoint, seated, how.reason = nil, false, ""
+	}
+	sess.expiry.stop()
 	sess.link, sess.media.endpoint, sess.expiry = nil, nil, nil
 	r.unseat(sess, how.reason)
 	r.broadcast.detachAudience(sess.broadcast, how.final != nil) // a final event means removal
 	r.broadcast.refreshProgram()
 	r.mu.Unlock()
 
-	if expiry != nil {
-		expiry.Stop()
-	}
+	r.output.requestCheckpoint()
 	if how.reason == wire.LeftExpired {
 		sess.svc.counters.expired.Add(1)
 	}
@@ -438,7 +453,7 @@ func (sess *Session) sendEvent(e wire.Event) {
 // enqueueEvent numbers an event and queues it; with now set, the queue is flushed. The room's lock
 // is held.
 func (sess *Session) enqueueEvent(b wire.Body, now bool) {
-	if sess.ended || sess.direct {
+	if sess.ended || sess.direct || sess.room.departed.Load() {
 		return
 	}
 	seq := sess.events.add(b)

@@ -3,7 +3,7 @@
 //
 // Call New first. A frontend (package ws or whip) passes client requests to the Service. The
 // Service drives package sfu through Media and Endpoint, and receives its events as an
-// sfu.Observer. Rosters and chat are held in memory only.
+// sfu.Observer. Rosters and chat are held in memory only; Handovers copies them to other nodes.
 //
 // Guarantees:
 //   - A session's events have no gaps and no duplicates, even across a reconnect.

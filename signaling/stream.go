@@ -54,12 +54,21 @@ func (NoStreams) IssueView(context.Context, string) (string, time.Time, error) {
 // Stream is a WHIP publisher, which is a participant, or a WHEP viewer, which is not. It is safe
 // for concurrent use.
 type Stream struct {
-	svc      *Service
+	room     *room
 	id       string
 	ice      []wire.ICEServer
 	endpoint Endpoint
 	close    func()
 	done     <-chan struct{}
+
+	state []byte // of the frontend; guarded by the room's lock
+}
+
+func newIngestStream(sess *Session, e Endpoint, ice []wire.ICEServer) *Stream {
+	return &Stream{
+		room: sess.room, id: string(sess.participant), ice: ice, endpoint: e, done: sess.gone,
+		close: func() { sess.end(ending{reason: wire.LeftLeave}) },
+	}
 }
 
 // ID identifies the stream in logs. A publisher's is its participant id.
@@ -76,11 +85,48 @@ func (st *Stream) ICEServers() []wire.ICEServer { return st.ice }
 func (st *Stream) Restart(ctx context.Context, p sfu.ICEParams) (sfu.ICEParams, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	ctx, endOperation, refusal := st.room.beginOperation(ctx)
+	if refusal != nil {
+		return sfu.ICEParams{}, refusal
+	}
+	defer endOperation()
 	out, err := st.endpoint.RestartOffered(ctx, p)
 	if err != nil {
-		return out, st.svc.public(err, "restart ICE")
+		return out, st.room.refuseJoin(err, "restart ICE")
 	}
 	return out, nil
+}
+
+// Commit stores the state that the frontend needs to serve the stream on another node, and returns
+// when the standby has it and everything that happened before. The frontend responds to its client
+// only after that. A stream without state ends when its meeting moves.
+func (st *Stream) Commit(ctx context.Context, state []byte) error {
+	r := st.room
+	r.mu.Lock()
+	st.state = state
+	r.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if err := r.output.awaitCommit(ctx); err != nil {
+		return r.svc.public(err, "replicate the stream")
+	}
+	return nil
+}
+
+// State returns the state of the last Commit, on this or an earlier node.
+func (st *Stream) State() []byte {
+	st.room.mu.Lock()
+	defer st.room.mu.Unlock()
+	return st.state
+}
+
+func (st *Stream) hasEnded() bool {
+	select {
+	case <-st.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // Close ends the stream. It may be called twice.
@@ -145,27 +191,33 @@ func (s *Service) Ingest(ctx context.Context, r StreamRequest) (*Stream, *sfu.Of
 		return nil, nil, refusal
 	}
 	room.encryption.awaitPlaintext(ctx)
+	ctx, endOperation, refusal := room.beginOperation(ctx)
+	if refusal != nil {
+		sess.end(ending{})
+		return nil, nil, refusal
+	}
+	defer endOperation()
 	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{
 		Participant: sess.participant, Label: name, Offer: r.Offer, Sources: sources(r.Offer.Sections, r.Screen),
+		Standbys: room.meeting.currentStandbys(),
 	})
 	if err != nil {
 		sess.end(ending{})
-		return nil, nil, s.public(err, "accept the offer")
+		return nil, nil, room.refuseJoin(err, "accept the offer")
 	}
 	s.register(sess)
-	if !sess.sitDirect(endpoint, answer) {
+	stream := newIngestStream(sess, endpoint, ice)
+	if !sess.sitDirect(stream, answer) {
 		sess.media.closeEndpoint(endpoint)
+		sess.end(ending{})
 		<-sess.gone
 		s.unregister(sess)
-		return nil, nil, refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+		return nil, nil, room.refuseEntry()
 	}
 	s.counters.ingests.Add(1)
 	s.log.Info("signaling: stream started", slog.String("room", room.id), slog.String("participant", string(sess.participant)),
 		slog.String("token", p.ID), slog.String("client", r.Client), slog.String("remote", r.Remote))
-	return &Stream{
-		svc: s, id: string(sess.participant), ice: ice, endpoint: endpoint, done: sess.gone,
-		close: func() { sess.end(ending{reason: wire.LeftLeave}) },
-	}, answer, nil
+	return stream, answer, nil
 }
 
 // newDirectSession returns a session without a signaling connection.
@@ -196,14 +248,14 @@ func sources(sections []sfu.ClientSection, screen bool) []sfu.Source {
 }
 
 // sitDirect is sit for a session without a connection.
-func (sess *Session) sitDirect(endpoint Endpoint, answer *sfu.Offer) bool {
+func (sess *Session) sitDirect(stream *Stream, answer *sfu.Offer) bool {
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if sess.ended {
+	if sess.ended || r.departed.Load() {
 		return false
 	}
-	sess.media.endpoint = endpoint
+	sess.media.endpoint, sess.media.stream = stream.endpoint, stream
 	if answer != nil {
 		for _, x := range answer.Sections {
 			if x.Direction == sfu.RecvOnly && !x.Rejected {

@@ -35,15 +35,24 @@ func (g *guests) offer(p netip.Prefix, now time.Time) (wait time.Duration, ok bo
 			}
 		}
 	}
-	x := g.all[p]
-	if x == nil {
-		x = &guest{offers: rate.NewLimiter(rate.Limit(g.cfg.OffersPerSecond), g.cfg.OfferBurst)}
-		g.all[p] = x
-	}
-	if !x.offers.AllowN(now, 1) {
+	if !g.findOrAdd(p).offers.AllowN(now, 1) {
 		return time.Duration(float64(time.Second) / g.cfg.OffersPerSecond), false
 	}
 	return 0, true
+}
+
+func (g *guests) findOrAdd(p netip.Prefix) *guest {
+	if g.all[p] == nil {
+		g.all[p] = &guest{offers: rate.NewLimiter(rate.Limit(g.cfg.OffersPerSecond), g.cfg.OfferBurst)}
+	}
+	return g.all[p]
+}
+
+// adopt counts a session that another node admitted.
+func (g *guests) adopt(p netip.Prefix) {
+	if p.IsValid() {
+		g.findOrAdd(p).sessions++
+	}
 }
 
 // enter counts a session more, unless there are too many.

@@ -100,7 +100,6 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 		refuse(w, fromService(err))
 		return
 	}
-	entered = false
 	s := &session{
 		token: sha256.Sum256([]byte(caller.Bearer)), from: from, stream: stream, etag: newTag(),
 		ufrag: o.ICE.Ufrag, pwd: o.ICE.Pwd, ice: answer.ICE,
@@ -113,8 +112,18 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 	}
 	name := id.Secret()
 	s.url = path + r.PathValue("room") + "/" + name
+	if err := s.commit(r.Context()); err != nil {
+		stream.Close()
+		refuse(w, fromService(err))
+		return
+	}
+	entered = false
 	h.mu.Lock()
-	h.sessions[name] = s
+	if h.sessions[name] == nil {
+		h.sessions[name] = s
+	} else { // adopted meanwhile: the meeting has left and come back
+		h.guests.leave(from)
+	}
 	h.mu.Unlock()
 	h.log.Debug("whip: session created", slog.String("stream", stream.ID()), slog.String("path", path))
 
@@ -188,6 +197,10 @@ func (h *Handler) end(w http.ResponseWriter, r *http.Request) {
 	h.mu.Lock()
 	h.sweep()
 	h.mu.Unlock()
+	if err := s.stream.Commit(r.Context(), nil); err != nil {
+		refuse(w, fromService(err))
+		return
+	}
 	w.WriteHeader(http.StatusOK)
 }
 
@@ -236,6 +249,10 @@ func (h *Handler) patch(w http.ResponseWriter, r *http.Request) {
 		}
 		s.ufrag, s.pwd, s.ice, s.etag = f.Ufrag, f.Pwd, ice, newTag()
 	} // else it is the same restart again, whose answer was lost
+	if err := s.commit(r.Context()); err != nil {
+		refuse(w, fromService(err))
+		return
+	}
 	w.Header().Set("ETag", s.etag)
 	w.Header().Set("Content-Type", typeFragment)
 	w.WriteHeader(http.StatusOK)

@@ -9,6 +9,7 @@
 //   - A refused request leaves no session behind.
 //   - A session URL works only with the token that created it.
 //   - A session whose media has ended returns 404.
+//   - A session URL keeps working when its meeting moves to this node.
 //   - The package starts no goroutines.
 package whip
 
@@ -126,6 +127,7 @@ func (h *Handler) caller(r *http.Request) (signaling.Caller, bool) {
 func (h *Handler) find(r *http.Request) *session {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.adoptSessions()
 	s := h.sessions[r.PathValue("id")]
 	if s == nil || s.url != r.URL.Path || s.over() {
 		return nil
@@ -135,6 +137,7 @@ func (h *Handler) find(r *http.Request) *session {
 
 // sweep forgets the sessions that have ended. The lock is held.
 func (h *Handler) sweep() {
+	h.adoptSessions()
 	for name, s := range h.sessions {
 		if s.over() {
 			delete(h.sessions, name)

@@ -10,6 +10,12 @@ import (
 // Body is an encoded event without its seq, so that an event is encoded once for all recipients.
 type Body struct{ text []byte }
 
+// NewBody returns the Body whose Bytes are b. It does not copy or check them.
+func NewBody(b []byte) Body { return Body{b} }
+
+// Bytes returns the encoding. The caller must not change it.
+func (b Body) Bytes() []byte { return b.text }
+
 // Len returns the size of the encoding.
 func (b Body) Len() int { return len(b.text) }
 

@@ -10,6 +10,9 @@ type Knock struct {
 	Token string `json:"token" limit:"2048 bytes"`
 	// Display name shown to the hosts; same rules as in join.
 	Name string `json:"name" limit:"64 characters"`
+	// From the last knock.ok, when the client knocks again after a lost connection. If the server
+	// still knows that knock, the client keeps its place or receives the host's decision.
+	ResumeToken string `json:"resumeToken,omitempty" limit:"128 bytes"`
 }
 
 // KnockOK confirms that the client is in the lobby. The lobby event reports its state and the
@@ -17,6 +20,8 @@ type Knock struct {
 type KnockOK struct {
 	// Knock id, which identifies the waiting client to the hosts.
 	Knock string `json:"knock"`
+	// Secret that continues this knock on another connection.
+	ResumeToken string `json:"resumeToken,omitempty"`
 }
 
 // Admit admits or denies clients that wait in the lobby. Hosts only.

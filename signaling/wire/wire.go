@@ -41,6 +41,7 @@ const (
 	CloseSlow      = 4002 // the client read too slowly; resume
 	CloseRemoved   = 4003 // removed by a host, or the room was closed; preceded by the removed event
 	CloseExpired   = 4004 // the session ended on the server; join again
+	CloseMoved     = 4005 // the meeting moved to another server; resume or knock again at once
 )
 
 // Request is a message from a client: one of the types of Requests.

@@ -123,6 +123,11 @@ export interface KnockRequest {
   token: string;
   /** Display name shown to the hosts; same rules as in join. At most 64 characters. */
   name: string;
+  /**
+   * From the last knock.ok, when the client knocks again after a lost connection. If the server still knows that knock,
+   * the client keeps its place or receives the host's decision. At most 128 bytes.
+   */
+  resumeToken?: string;
 }
 
 /** PublishRequest announces new tracks. An offer with an m-section for each follows. */
@@ -724,6 +729,8 @@ export interface KnockOK {
   type: "knock.ok";
   /** Knock id, which identifies the waiting client to the hosts. */
   knock: string;
+  /** Secret that continues this knock on another connection. */
+  resumeToken?: string;
 }
 
 /** PublishOK returns the ids of the new tracks. */

@@ -15,6 +15,7 @@ import (
 type Entry struct {
 	wire.Knocker
 	Source netip.Prefix // the network whose share of the queue it uses
+	Resume [32]byte     // hash of the token that continues the knock on another connection
 
 	// Claims of the rejoin token that the client receives on admission.
 	Role           wire.Role
@@ -59,6 +60,17 @@ func (q *Queue) Remove(knock string) (Entry, bool) {
 
 // Contains reports whether a client is waiting.
 func (q *Queue) Contains(knock string) bool { return q.index(knock) >= 0 }
+
+// Reattach finds the entry for the hash of a resume token, and restarts its events for a new
+// connection. The first of them reports hosted.
+func (q *Queue) Reattach(resume [32]byte, hosted bool) (Entry, bool) {
+	i := slices.IndexFunc(q.entries, func(e Entry) bool { return e.Resume == resume })
+	if i < 0 {
+		return Entry{}, false
+	}
+	q.entries[i].Hosted, q.entries[i].LastSeq = hosted, 1
+	return q.entries[i], true
+}
 
 // Select returns the listed entries in queue order, and the ids that are not in the queue. An empty
 // list selects all entries.

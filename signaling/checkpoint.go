@@ -1,0 +1,132 @@
+package signaling
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
+
+// checkpointVersion is the format that this release writes. It also reads the one before, so that
+// a meeting survives an upgrade.
+//
+// To change the format (this file, roomstate.go, or a Code method in signaling/internal):
+//  1. Raise checkpointVersion, at most once per release.
+//  2. Code the new field under `if !c.Before(N)`, where N is the new version. Delete the conditions
+//     that only an unreadable version needs.
+//  3. Run `go test ./signaling -run TestCheckpointGolden -update-checkpoint`, which writes the golden
+//     file of the new version, and keep the previous file unchanged.
+const (
+	checkpointVersion       = 1
+	oldestCheckpointVersion = max(1, checkpointVersion-1)
+)
+
+// MaxCheckpointBytes limits a Checkpoint. To stay below it, Export leaves out the oldest events of
+// the sessions that lag most; their clients then join again after a takeover.
+const MaxCheckpointBytes = 32 << 20
+
+// ErrCheckpoint is the error of a Checkpoint that this release cannot read.
+var ErrCheckpoint = errors.New("signaling: malformed checkpoint")
+
+// Checkpoint is a snapshot of a meeting: its signaling state and its sfu.Handover. It contains SRTP
+// keys, tokens and chat, so it cannot be printed or marshalled.
+type Checkpoint struct {
+	b []byte
+
+	// Known only on the node that exported it.
+	meeting *Meeting
+	number  uint64
+	mode    sfu.HandoverMode
+	media   sfu.Handover
+}
+
+// NewCheckpoint takes bytes that came from Expose. Import and Update copy what they keep.
+func NewCheckpoint(b []byte) Checkpoint { return Checkpoint{b: b} }
+
+// Expose returns the bytes, for the transfer to another node.
+func (c Checkpoint) Expose() []byte { return c.b }
+
+// ICE returns the part of the checkpoint that a standby needs to answer ICE checks. It has neither
+// SRTP keys nor signaling state, and cannot be activated. Of a malformed checkpoint it is empty.
+func (c Checkpoint) ICE() Checkpoint {
+	e, err := readEnvelope(c.b)
+	if err != nil {
+		return Checkpoint{}
+	}
+	if e.state = nil; len(e.media) > 0 {
+		e.media = sfu.NewHandover(e.media).ICE().Expose()
+	}
+	w := plain.NewWriter(nil)
+	e.code(w)
+	return Checkpoint{b: w.Bytes(), meeting: c.meeting, number: c.number, mode: sfu.ICEOnly}
+}
+
+// ICEDigest changes only when a standby with ICE state alone needs an update.
+func (c Checkpoint) ICEDigest() [32]byte {
+	if len(c.media.Expose()) > 0 {
+		return c.media.ICEDigest()
+	}
+	if e, err := readEnvelope(c.b); err == nil && len(e.media) > 0 {
+		return sfu.NewHandover(e.media).ICEDigest()
+	}
+	return [32]byte{}
+}
+
+// Sessions returns the number of participants and viewers; 0 for a malformed checkpoint.
+func (c Checkpoint) Sessions() int {
+	e, _ := readEnvelope(c.b)
+	return int(e.sessions)
+}
+
+// Format hides the bytes, whatever the verb.
+func (c Checkpoint) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(c.String())) }
+
+// String hides the bytes.
+func (Checkpoint) String() string { return "checkpoint(redacted)" }
+
+// MarshalText refuses.
+func (Checkpoint) MarshalText() ([]byte, error) { return nil, transport.ErrSecret }
+
+// MarshalJSON refuses.
+func (Checkpoint) MarshalJSON() ([]byte, error) { return nil, transport.ErrSecret }
+
+// MarshalBinary refuses.
+func (Checkpoint) MarshalBinary() ([]byte, error) { return nil, transport.ErrSecret }
+
+// envelope is the outer layer of a Checkpoint.
+type envelope struct {
+	version  int
+	room     string
+	sessions uint32
+	media    []byte // an sfu.Handover; empty if the room has no conference
+	state    []byte // a roomState; empty in an ICE-only checkpoint
+}
+
+func (e *envelope) code(c *plain.Coder) {
+	plain.Int(c, &e.version)
+	plain.Text(c, &e.room)
+	plain.Int(c, &e.sessions)
+	c.Blob(&e.media)
+	c.Blob(&e.state)
+}
+
+func readEnvelope(b []byte) (envelope, error) {
+	if len(b) > MaxCheckpointBytes {
+		return envelope{}, fmt.Errorf("%w: %d bytes exceed the limit of %d", ErrCheckpoint, len(b), MaxCheckpointBytes)
+	}
+	var e envelope
+	r := plain.NewReader(b)
+	e.code(r)
+	switch err := r.End(); {
+	case e.version < oldestCheckpointVersion || e.version > checkpointVersion:
+		return envelope{}, fmt.Errorf("%w: it has version %d, and this release reads %d to %d",
+			ErrCheckpoint, e.version, oldestCheckpointVersion, checkpointVersion)
+	case err != nil:
+		return envelope{}, fmt.Errorf("%w: %w", ErrCheckpoint, err)
+	case e.room == "":
+		return envelope{}, fmt.Errorf("%w: it names no room", ErrCheckpoint)
+	}
+	return e, nil
+}

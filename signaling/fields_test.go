@@ -1,0 +1,168 @@
+package signaling
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// checkpointFields decides for every field that is reachable from a room whether a checkpoint
+// carries it. The names before the bar are carried or rebuilt, and TestRandomHistory compares them
+// across a move. Those after it belong to one node: locks, timers, connections and rate limiters.
+var checkpointFields = map[string]string{
+	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption" +
+		" | svc log users meeting output gate departed mu lingers",
+	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID languages reads seated ended remote events replies" +
+		" | svc room limiter roomEventLimiter turn gone link expiry absence", // expiry: see TestResumeWindowAfterTakeover
+	"signaling.mediaSession":        "dataAllowed tracks data offer offerSeq answered stream | session room changing endpoint",
+	"signaling.Stream":              "id state | room ice endpoint close done", // ice is used only for the first response
+	"signaling.eventLog":            "last kept bytes events step stepSeq |",
+	"signaling.replyCache":          "frames order bytes forgotten |",
+	"signaling.replied":             "id after |",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass |",
+	"signaling.Pass":                "Room Role Holder ID |",
+	"signaling.Door":                "Door Barred |",
+	"signaling.roomAdmission":       "policy loaded | room updating",
+	"signaling.roomLobby":           "queue decisions | room links timer",
+	"signaling.roomChat":            "log restrictions | room",
+	"signaling.roomReactions":       "board | room",
+	"signaling.roomBreakouts":       "set | room timer timerID",
+	"signaling.roomBroadcast":       "state audience | room",
+	"signaling.audience":            "viewers | session refresh quit done",
+	"signaling.viewer":              "id stream ended | gone audience subscriptions endpoint",             // the SFU has the subscriptions
+	"signaling.roomEncryption":      "group capable connector | room updating timer changed percResource", // a PERC meeting does not move
+	"signaling.roomConnector":       "ConnectorAssignment recording failed | room session events dismissed dismiss reattaching",
+	"signaling.ConnectorAssignment": "Room Participant Sponsor |",
+
+	"sfu.Offer":   "Number Sections | ICE Fingerprint", // applyAnswer needs only the tracks
+	"sfu.Section": "Track | MID Kind Direction Source Codecs Extensions RIDs SSRC RTXSSRC FECSSRC CNAME StreamID Rejected Data",
+
+	"lobby.Queue":       "entries | shares",                                          // counted again from the entries
+	"lobby.Entry":       "Knocker Source Resume Role Holder PassID | Hosted LastSeq", // the last two are per connection
+	"lobby.Decisions":   "list |",
+	"lobby.Decision":    "Knock Resume Holder State Pass Expires |",
+	"chat.Log":          "messages textBytes lastID truncated |",
+	"chat.Message":      "ChatLine Author Breakout |",
+	"chat.Restrictions": "disabled |",
+	"reaction.Board":    "signals lastRaisedAt |",
+	"reaction.Signals":  "HandRaisedAt Spotlight |",
+	"breakout.Set":      "rooms lastID assigned endsAt |",
+	"broadcast.State":   "blocked speaker video | invalidated", // all subscriptions are made again
+	"group.Group":       "roster policy causes commits transition | out reserved",
+	"group.Policy":      "Level ZeroTrust |",
+	"group.roster":      "members |",
+	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor |",
+	"group.cause":       "key FallbackCause |",
+	"group.sequencer": "paused epoch epochAt committer receivers rejections staleLeaves tasks lastTask orderedAt taskDeadline nextAddAt regroupUntil" +
+		" | roster out",
+	"group.task":       "E2EETask commit welcome chatKeys |",
+	"group.transition": "step phase epoch fallback deadline settled cleanAt |",
+
+	"wire.Body":           "text |",
+	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
+	"wire.RecordingState": "Active Since By Ended |",
+	"wire.Door":           "Lobby Locked |",
+	"wire.Knocker":        "Knock Name Since |",
+	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed |",
+	"wire.Breakout":       "ID Name | Members", // never stored
+	"wire.FallbackCause":  "Kind Name |",
+	"wire.E2EETask":       "Task Epoch Create Remove Keep Add |",
+	"wire.E2EEAdd":        "Participant KeyPackage |",
+}
+
+func carriedFields(t reflect.Type) (carried, local []string) {
+	before, after, _ := strings.Cut(checkpointFields[t.String()], "|")
+	return strings.Fields(before), strings.Fields(after)
+}
+
+func isLeafStruct(t reflect.Type) bool {
+	return t.String() == "time.Time" || t.String() == "netip.Prefix"
+}
+
+func TestEveryFieldHasACheckpointDecision(t *testing.T) {
+	seen := map[string]bool{}
+	var visit func(reflect.Type)
+	visit = func(typ reflect.Type) {
+		switch typ.Kind() {
+		case reflect.Pointer, reflect.Slice, reflect.Map:
+			visit(typ.Elem())
+		case reflect.Struct:
+			if isLeafStruct(typ) || seen[typ.String()] {
+				return
+			}
+			seen[typ.String()] = true
+			carried, local := carriedFields(typ)
+			for f := range typ.Fields() {
+				if slices.Contains(carried, f.Name) {
+					visit(f.Type)
+				} else if !slices.Contains(local, f.Name) {
+					t.Errorf("%s.%s: add it to the checkpoint (see checkpointVersion) or not, and say which in checkpointFields", typ, f.Name)
+				}
+			}
+			for _, name := range slices.Concat(carried, local) {
+				if _, ok := typ.FieldByName(name); !ok {
+					t.Errorf("checkpointFields lists %s.%s, which does not exist", typ, name)
+				}
+			}
+		}
+	}
+	visit(reflect.TypeFor[room]())
+	for name := range checkpointFields {
+		if !seen[name] {
+			t.Errorf("checkpointFields lists %s, which no room has", name)
+		}
+	}
+}
+
+// extendedFields are the deadlines that a takeover postpones by groupExtension.
+var extendedFields = []string{".orderedAt", ".taskDeadline", ".transition.deadline"}
+
+// dumpRoom lists the carried fields of a room, one per line. It adds the extension to the deadlines
+// of the MLS group.
+func dumpRoom(r *room, extension time.Duration) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var lines []string
+	var dump func(string, reflect.Value)
+	dump = func(path string, v reflect.Value) {
+		switch kind := v.Kind(); {
+		case kind == reflect.Pointer && v.IsNil():
+		case v.Type() == reflect.TypeFor[*Session]() && !strings.HasPrefix(path, ".seated"):
+			dump(path, v.Elem().FieldByName("id"))
+		case kind == reflect.Pointer:
+			dump(path, v.Elem())
+		case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+			lines = append(lines, path+" "+string(v.Bytes()))
+		case kind == reflect.Slice:
+			for i := range v.Len() {
+				dump(fmt.Sprintf("%s[%d]", path, i), v.Index(i))
+			}
+		case kind == reflect.Map:
+			for key, value := range v.Seq2() {
+				copied := reflect.New(value.Type()).Elem()
+				copied.Set(value)
+				dump(fmt.Sprintf("%s[%v]", path, key), copied)
+			}
+		case v.Type() == reflect.TypeFor[time.Time]():
+			at := v.Interface().(time.Time)
+			if !at.IsZero() && slices.ContainsFunc(extendedFields, func(f string) bool { return strings.HasSuffix(path, f) }) {
+				at = at.Add(extension)
+			}
+			lines = append(lines, path+" "+at.UTC().Format(time.RFC3339Nano))
+		case kind == reflect.Struct && !isLeafStruct(v.Type()):
+			carried, _ := carriedFields(v.Type())
+			for _, name := range carried {
+				f := v.FieldByName(name)
+				dump(path+"."+name, reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
+			}
+		default:
+			lines = append(lines, fmt.Sprintf("%s %v", path, v))
+		}
+	}
+	dump("", reflect.ValueOf(r))
+	slices.Sort(lines)
+	return lines
+}

@@ -1,0 +1,43 @@
+package lobby
+
+import (
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/signaling/internal/coding"
+)
+
+// Code writes the queue to a checkpoint, or reads it into an empty Queue.
+func (q *Queue) Code(c *plain.Coder) {
+	seen := map[string]bool{}
+	plain.List(c, &q.entries, func(c *plain.Coder, e *Entry) {
+		plain.Text(c, &e.Knock)
+		plain.Text(c, &e.Name)
+		plain.Int(c, &e.Since)
+		coding.Prefix(c, &e.Source)
+		coding.Digest(c, &e.Resume)
+		plain.Text(c, &e.Role)
+		plain.Text(c, &e.Holder)
+		plain.Text(c, &e.PassID)
+		if !c.Reading() {
+			return
+		}
+		if seen[e.Knock] {
+			c.Fail()
+		}
+		seen[e.Knock] = true
+		q.shares.Acquire(e.Source)
+	})
+}
+
+// Code writes the decisions to a checkpoint, or reads them.
+func (d *Decisions) Code(c *plain.Coder, now time.Time) {
+	plain.List(c, &d.list, func(c *plain.Coder, e *Decision) {
+		plain.Text(c, &e.Knock)
+		coding.Digest(c, &e.Resume)
+		plain.Text(c, &e.Holder)
+		plain.Text(c, &e.State)
+		plain.Text(c, &e.Pass)
+		coding.Offset(c, &e.Expires, now)
+	})
+}

@@ -1,0 +1,49 @@
+package lobby
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Decision is a host's decision about a knock.
+type Decision struct {
+	Knock   string
+	Resume  [32]byte // as in Entry
+	Holder  string
+	State   wire.LobbyState
+	Pass    string // the rejoin token of an admission
+	Expires time.Time
+}
+
+// Decisions keeps recent decisions for clients that lost their connection before they received
+// them. The zero value is empty.
+type Decisions struct{ list []Decision }
+
+// Add keeps a decision. Beyond the capacity, the oldest is dropped.
+func (d *Decisions) Add(e Decision, capacity int) {
+	d.list = append(d.list, e)
+	d.list = slices.Delete(d.list, 0, max(0, len(d.list)-capacity))
+}
+
+// Find returns the decision for the hash of a resume token.
+func (d *Decisions) Find(resume [32]byte, now time.Time) (Decision, bool) {
+	d.Expire(now)
+	for _, e := range d.list {
+		if e.Resume == resume {
+			return e, true
+		}
+	}
+	return Decision{}, false
+}
+
+// RemoveHolder drops the admission of a client that has joined with it.
+func (d *Decisions) RemoveHolder(holder string) {
+	d.list = slices.DeleteFunc(d.list, func(e Decision) bool { return e.Holder == holder })
+}
+
+// Expire drops the decisions whose time is over.
+func (d *Decisions) Expire(now time.Time) {
+	d.list = slices.DeleteFunc(d.list, func(e Decision) bool { return !now.Before(e.Expires) })
+}
