@@ -18,6 +18,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
@@ -115,6 +116,7 @@ type appliance struct {
 	public   *httpserver.Server
 	admin    *httpserver.Server
 	children []*run.Child
+	role     enrollment.Role // for the child services
 	stopping atomic.Bool
 }
 
@@ -164,6 +166,9 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	if a.cluster != nil {
 		a.cluster.attachMeetings(a.meetings, a.cfg.Media.MaxSessions)
+	}
+	if err := a.shareServices(ctx); err != nil {
+		return err
 	}
 	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, timeouts, a.log)
 	adminPort, err := net.Listen("tcp", a.cfg.Server.AdminListen)
@@ -244,6 +249,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 
 func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
 	schedule, services := backups.ScheduleOf(a.cfg.Backup), childServices(a.cfg, a.dir)
+	a.passRole(services)
 	if err := schedule.ConfigureServices(services, a.dir, a.log); err != nil {
 		return err
 	}

@@ -1,0 +1,47 @@
+package appliance
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// replayCacheTimeout is how long a signed-in user's request waits for the database before the node
+// asks for a DPoP nonce instead.
+const replayCacheTimeout = time.Second
+
+// shareServices prepares a cluster member for accounts and child services: a DPoP proof is valid on
+// one node only, and only the cluster's first node may create a service. Call it before serving.
+func (a *appliance) shareServices(ctx context.Context) error {
+	if a.cluster == nil {
+		return nil
+	}
+	db, err := store.Open(ctx, store.Config{Database: a.cfg.Store.Database, Domains: []*store.Domain{sharedstate.Domain}, Connections: 4})
+	if err != nil {
+		return err
+	}
+	a.group.Go("shared state", func(ctx context.Context) error { return errors.Join(sharedstate.Purger(db, a.log)(ctx), db.Close()) })
+	if a.meetings.identity != nil {
+		a.meetings.identity.accounts.ShareReplayCache(sharedstate.NewReplayCache(db, replayCacheTimeout))
+	}
+	// A node can join only through a running member, so the first to get here has created the cluster.
+	self := string(a.cluster.members.Self().ID)
+	first, err := sharedstate.Agree(ctx, db, "cluster/first-node", self)
+	a.role = enrollment.JoinedNode
+	if first == self {
+		a.role = enrollment.FirstNode
+	}
+	return err
+}
+
+// passRole tells the child services the node's position in the cluster.
+func (a *appliance) passRole(services []supervisor.Service) {
+	for i := range services {
+		services[i].Env = append(services[i].Env, enrollment.RoleVariable+"="+string(a.role))
+	}
+}
