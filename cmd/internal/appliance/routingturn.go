@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -47,10 +48,14 @@ func newClusterRelays(r *routing) *clusterRelays {
 // For implements signaling.ICEServers. The second server is on the best standby that has one, so
 // that a relayed client finds a TURN server after the loss of either node.
 func (c *clusterRelays) For(ctx context.Context, p signaling.Principal) ([]wire.ICEServer, error) {
-	servers, err := c.routing.meetings.relay.For(ctx, p)
+	relay := c.routing.meetings.relay
+	servers, err := relay.For(ctx, p)
 	if len(servers) == 0 {
 		return nil, err
 	}
+	// The cluster's host name may lead to a load balancer, so it is used only where TLS needs it.
+	secure := slices.DeleteFunc(slices.Clone(relay.urls), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
+	servers[0].URLs = slices.Concat(relay.nodeURLs, secure)
 	standbys := placement.Standbys(p.Room, c.routing.members.Self(), c.routing.members.List())
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -270,6 +270,10 @@ func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 		}
 		return nil
 	})
+	owner := m.findOwner()
+	if want := netip.AddrPortFrom(owner.Addr, owner.Ports.TURN).String(); !strings.Contains(servers[0].URLs[0], want) {
+		t.Errorf("the first TURN server is %v, want %s", servers[0].URLs, want)
+	}
 	address := strings.TrimSuffix(strings.TrimPrefix(servers[1].URLs[0], "turn:"), "?transport=udp")
 	socket := must(net.ListenPacket("udp4", ":0"))(t)
 	defer socket.Close()
@@ -292,7 +296,6 @@ func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 			return err
 		})
 	}
-	owner := m.findOwner()
 	must(relayed.WriteTo([]byte("not media"), net.UDPAddrFromAddrPort(netip.AddrPortFrom(owner.Addr, owner.Ports.Cluster))))(t)
 	var list struct{ Allocations []admin.Allocation }
 	eventually(t, func() error {
