@@ -101,7 +101,7 @@ func (s *socket) relayToClient(route Route) {
 	for {
 		kind, frame, err := route.Upstream.Read(route.Lost)
 		if err != nil {
-			closing := websocket.CloseError{Code: websocket.StatusServiceRestart, Reason: "the meeting has moved"}
+			closing := websocket.CloseError{Code: wire.CloseMoved, Reason: "the meeting has moved"}
 			errors.As(err, &closing)
 			_ = s.conn.Close(closing.Code, closing.Reason)
 			return

@@ -68,7 +68,7 @@ func TestProxiedConnection(t *testing.T) {
 		t.Errorf("the owner's close code arrived as %d", code)
 	}
 	cluster.lose()
-	if code := bob.closed(); code != websocket.StatusServiceRestart {
+	if code := bob.closed(); code != wire.CloseMoved {
 		t.Errorf("close code after the loss of the owner: %d", code)
 	}
 	<-cluster.released

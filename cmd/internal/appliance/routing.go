@@ -102,11 +102,7 @@ func (r *routing) Abandon(room string) { r.replicas.Abandon(room) }
 // claim returns nil if this node may start a meeting in a room, and otherwise the refusal for the
 // client.
 func (r *routing) claim(ctx context.Context, room string) error {
-	err := r.directory.Claim(ctx, room)
-	if elsewhere, ok := ctx.Value(ownedElsewhereKey{}).(*string); ok && errors.Is(err, directory.ErrNotOwner) {
-		*elsewhere = room
-	}
-	return r.toRefusal(err)
+	return r.toRefusal(r.directory.Claim(ctx, room))
 }
 
 // checkReady returns the reason why a load balancer should skip this node.

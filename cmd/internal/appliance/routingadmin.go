@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -50,9 +49,8 @@ func (r *routing) routeAdmin(local http.Handler, authorized func(token string) b
 		"/admin/v1/conferences/{room}/recording", "PUT /admin/v1/conferences/{room}/encryption",
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, req *http.Request) {
-			_, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
 			room, ok := r.ids.Parse(req.PathValue("room"))
-			if !ok || !authorized(token) {
+			if !ok || !authorized(readCredentials(req)) {
 				local.ServeHTTP(w, req)
 			} else if err := r.proxy.Serve(w, req, serviceAdmin, proxy.Target{Room: room}, local); err != nil {
 				toAdminUnavailable(r.describeFailure(err)).Write(w)

@@ -1,19 +1,17 @@
 package appliance
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
-	"maps"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/control/cluster/proxy"
-	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/whip"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/signaling/ws"
@@ -22,8 +20,7 @@ import (
 // The services that nodes forward requests to.
 const (
 	serviceSocket  = "socket"
-	serviceAPI     = "api"     // on the owner of a room
-	serviceAccount = "account" // on the node that verifies the DPoP proofs of an access token
+	serviceAPI     = "api"
 	serviceStreams = "streams"
 	serviceAdmin   = "admin"
 )
@@ -57,18 +54,18 @@ func (r *routing) Route(ctx context.Context, remote string, request wire.Request
 
 // findSocketTarget returns the room of a join, knock or resume. Only a valid token places a room.
 func (r *routing) findSocketTarget(ctx context.Context, request wire.Request) (t proxy.Target, ok bool) {
-	var token string
+	var joinToken string
 	switch q := request.(type) {
 	case *wire.Join:
-		token = q.Token
+		joinToken = q.Token
 	case *wire.Knock:
-		token = q.Token
+		joinToken = q.Token
 	case *wire.Resume:
-		room := q.Session[strings.LastIndexByte(q.Session, '_')+1:]
+		room, _ := signaling.RoomOfSession(q.Session)
 		t.Room, ok = r.ids.Parse(room)
 		return t, ok
 	}
-	p, err := r.meetings.tokens.Seat(ctx, token)
+	p, err := r.meetings.tokens.Seat(ctx, joinToken)
 	t.Room, ok = r.ids.Parse(p.Room)
 	t.Place = true
 	return t, ok && err == nil
@@ -82,27 +79,46 @@ func (r *routing) ReportGuess(ctx context.Context, remote string) {
 }
 
 // routeAPI returns the handler of /ws and /api/v1 in a cluster. api wraps sockets.
-//
-// All DPoP proofs of one access token are verified on one node, so that its replay cache and its
-// nonces hold for the cluster.
 func (r *routing) routeAPI(sockets *ws.Handler, api http.Handler) http.Handler {
 	r.guesses = proxy.NewProcedure(r.proxy, "guess", func(_ context.Context, remote string) (struct{}, error) {
 		sockets.CountGuess(remote)
 		return struct{}{}, nil
 	})
-	api = mountAt(ws.Patterns(), api)
-	local := r.repeatOnOwner(api)
 	r.proxy.Register(serviceSocket, http.HandlerFunc(sockets.ServeProxied))
-	r.proxy.Register(serviceAPI, api)
-	r.proxy.Register(serviceAccount, local)
+	r.proxy.Register(serviceAPI, mountAt(ws.Patterns(), api))
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		scheme, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
-		if !strings.EqualFold(scheme, dpop.Scheme) || req.URL.Path == "/ws" {
-			local.ServeHTTP(w, req)
-		} else if err := r.proxy.Serve(w, req, serviceAccount, proxy.Target{Key: strings.TrimSpace(token)}, local); err != nil {
-			r.refuseAPI(w, err)
+		room, ok := r.findPersonalRoom(req)
+		if !ok {
+			api.ServeHTTP(w, req)
+		} else if err := r.proxy.Serve(w, req, serviceAPI, proxy.Target{Room: room}, api); err != nil {
+			refusal := r.describeFailure(err)
+			writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
 		}
 	})
+}
+
+// findPersonalRoom returns the personal room that a request opens. That is the only call of the API
+// that may change a running meeting, by setting its encryption policy. The DPoP proof is left to
+// the node that serves the request, because it is valid only once.
+func (r *routing) findPersonalRoom(req *http.Request) (room string, ok bool) {
+	if req.Method != http.MethodPost || req.URL.Path != "/api/v1/meetings" || r.meetings.identity == nil {
+		return "", false
+	}
+	claims, err := r.meetings.identity.follower.Verify(readCredentials(req), token.Cloud, time.Now())
+	if err != nil {
+		return "", false
+	}
+	var request wire.MeetingRequest
+	if body, ok := proxy.BufferBody(req); !ok || wire.DecodeBody(body, &request) != nil || !request.Personal {
+		return "", false
+	}
+	return r.ids.Personal(claims.Subject), true
+}
+
+// readCredentials returns the token of the Authorization header, whatever its scheme.
+func readCredentials(req *http.Request) string {
+	_, credentials, _ := strings.Cut(req.Header.Get("Authorization"), " ")
+	return strings.TrimSpace(credentials)
 }
 
 // mountAt serves h through a mux, which sets the pattern that the activity log records.
@@ -112,53 +128,6 @@ func mountAt(patterns []string, h http.Handler) http.Handler {
 		mux.Handle(pattern, h)
 	}
 	return mux
-}
-
-// ownedElsewhereKey is the context key of a *string in which claim notes a room of another node.
-type ownedElsewhereKey struct{}
-
-// repeatOnOwner serves a request here and, if it turns out to need a meeting of another node,
-// repeats it there. The path does not always name the room: a personal room follows from the account.
-func (r *routing) repeatOnOwner(api http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if req.URL.Path == "/ws" {
-			api.ServeHTTP(w, req)
-			return
-		}
-		body, _ := proxy.BufferBody(req) // if it is incomplete, the request is refused here
-		var elsewhere string
-		response := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
-		api.ServeHTTP(response, req.Clone(context.WithValue(req.Context(), ownedElsewhereKey{}, &elsewhere)))
-		if elsewhere == "" {
-			response.ServeHTTP(w, req)
-			return
-		}
-		req.Body = io.NopCloser(bytes.NewReader(body))
-		if err := r.proxy.Serve(w, req, serviceAPI, proxy.Target{Room: elsewhere}, response); err != nil {
-			r.refuseAPI(w, err)
-		}
-	})
-}
-
-// bufferedResponse records a response, and replays it as an http.Handler.
-type bufferedResponse struct {
-	bytes.Buffer
-	header http.Header
-	status int
-}
-
-func (b *bufferedResponse) Header() http.Header    { return b.header }
-func (b *bufferedResponse) WriteHeader(status int) { b.status = status }
-
-func (b *bufferedResponse) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	maps.Copy(w.Header(), b.header)
-	w.WriteHeader(b.status)
-	_, _ = b.WriteTo(w) // the client may have disconnected
-}
-
-func (r *routing) refuseAPI(w http.ResponseWriter, err error) {
-	refusal := r.describeFailure(err)
-	writeUnavailable(w, "application/json", refusal, wire.HTTPError{Error: *refusal})
 }
 
 // routeStreams returns the handler of WHIP and WHEP in a cluster.
@@ -192,8 +161,7 @@ func (r *routing) findStreamTarget(req *http.Request) (t proxy.Target, ok bool) 
 		if segments[1] == "whep" {
 			verify = r.meetings.tokens.View
 		}
-		_, token, _ := strings.Cut(req.Header.Get("Authorization"), " ")
-		_, err := verify(req.Context(), strings.TrimSpace(token), t.Room)
+		_, err := verify(req.Context(), readCredentials(req), t.Room)
 		t.Place = err == nil
 	}
 	return t, ok

@@ -185,7 +185,7 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 		joined := dialNode(t, lab, n1).join(m.requestToken(n3))
 		resume := &wire.Resume{Version: wire.Version, Session: joined.Session, ResumeToken: joined.ResumeToken}
 		s := dialNode(t, lab, n3)
-		if reply, ok := s.ask(resume).(*wire.ResumeOK); !ok {
+		if reply := s.ask(resume); reply.Kind() != "resume.ok" {
 			t.Fatalf("resume: %+v", reply)
 		}
 		check(t, n1.Admin(bounded(t), http.MethodDelete, path+"/participants/"+joined.Participant, nil, nil))

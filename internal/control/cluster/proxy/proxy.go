@@ -14,7 +14,6 @@ package proxy
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -56,7 +55,6 @@ type Directory interface {
 	Find(ctx context.Context, room string) (node.ID, error)
 	Watch(ctx context.Context, room string, owner node.ID) (context.Context, context.CancelFunc)
 	Changed() <-chan struct{}
-	Peers() []node.ID
 }
 
 // Target says which node serves a request.
@@ -65,8 +63,6 @@ type Target struct {
 	// unless Place is set.
 	Room  string
 	Place bool
-	// Key, instead of Room, selects the same node for equal keys while the membership is stable.
-	Key string
 }
 
 // Stats holds the metrics of a Proxy.
@@ -95,12 +91,10 @@ func (p *Proxy) Stats() Stats {
 // Register makes h serve the requests that other nodes forward to the named service.
 func (p *Proxy) Register(service string, h http.Handler) {
 	p.links.Handle(pathPrefix+service+"/", http.StripPrefix(pathPrefix+service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if room := r.Header.Get(headerRoom); room != "" {
-			owner, err := p.directory.Find(r.Context(), room)
-			if owner != p.links.Self() && !errors.Is(err, directory.ErrNoMeeting) {
-				w.WriteHeader(http.StatusMisdirectedRequest)
-				return
-			}
+		owner, err := p.directory.Find(r.Context(), r.Header.Get(headerRoom))
+		if owner != p.links.Self() && !errors.Is(err, directory.ErrNoMeeting) {
+			w.WriteHeader(http.StatusMisdirectedRequest)
+			return
 		}
 		entry := link.Peer(r)
 		r = r.Clone(node.WithEntry(r.Context(), entry))
@@ -265,10 +259,7 @@ func (p *Proxy) deliver(ctx context.Context, t Target, send func(node.ID) error)
 }
 
 func (p *Proxy) resolve(ctx context.Context, t Target) (node.ID, error) {
-	switch {
-	case t.Room == "":
-		return selectByKey(t.Key, append(p.directory.Peers(), p.links.Self())), nil
-	case t.Place:
+	if t.Place {
 		return p.directory.Locate(ctx, t.Room)
 	}
 	owner, err := p.directory.Find(ctx, t.Room)
@@ -276,17 +267,6 @@ func (p *Proxy) resolve(ctx context.Context, t Target) (node.ID, error) {
 		return p.links.Self(), nil
 	}
 	return owner, err
-}
-
-// selectByKey implements rendezvous hashing.
-func selectByKey(key string, nodes []node.ID) (best node.ID) {
-	var highest [sha256.Size]byte
-	for _, id := range nodes {
-		if sum := sha256.Sum256([]byte(string(id) + "\x00" + key)); bytes.Compare(sum[:], highest[:]) >= 0 {
-			best, highest = id, sum
-		}
-	}
-	return best
 }
 
 func serviceURL(service string, u *url.URL) string {

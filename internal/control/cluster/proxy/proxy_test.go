@@ -22,7 +22,6 @@ import (
 // fakeDirectory is one node's view of a single room.
 type fakeDirectory struct {
 	changed run.Bell
-	peers   []node.ID
 
 	mu      sync.Mutex
 	owner   node.ID
@@ -67,18 +66,12 @@ func (d *fakeDirectory) Watch(ctx context.Context, _ string, _ node.ID) (context
 }
 
 func (d *fakeDirectory) Changed() <-chan struct{} { return d.changed.Wait() }
-func (d *fakeDirectory) Peers() []node.ID         { return append([]node.ID(nil), d.peers...) }
 
 // startProxies returns the nodes n1, n2 and n3, which all know the given owner.
 func startProxies(t *testing.T, owner node.ID) (proxies []*Proxy, views []*fakeDirectory) {
 	endpoints := linktest.New(t, 3)
 	for _, e := range endpoints {
 		d := &fakeDirectory{owner: owner}
-		for _, other := range endpoints {
-			if other != e {
-				d.peers = append(d.peers, other.Self())
-			}
-		}
 		p := New(e, d)
 		p.Register("echo", describeRequest(e.Self()))
 		proxies, views = append(proxies, p), append(views, d)
@@ -142,24 +135,6 @@ func TestRequestFollowsTakeoverOfHangingOwner(t *testing.T) {
 	proxies[2].Register("slow", describeRequest("n3"))
 	if got := post(t, proxies[0], "slow", Target{Room: "room"}, "offer").Header().Get("Node"); got != "n3" {
 		t.Errorf("served by %q", got)
-	}
-}
-
-func TestEqualKeysReachOneNode(t *testing.T) {
-	proxies, _ := startProxies(t, "")
-	used := map[string]bool{}
-	for i := range 12 {
-		target := Target{Key: fmt.Sprint(i)}
-		want := post(t, proxies[0], "echo", target, "").Header().Get("Node")
-		for _, p := range proxies[1:] {
-			if got := post(t, p, "echo", target, "").Header().Get("Node"); got != want {
-				t.Errorf("key %d reached %s and %s", i, want, got)
-			}
-		}
-		used[want] = true
-	}
-	if len(used) != 3 {
-		t.Errorf("nodes used: %v", used)
 	}
 }
 
