@@ -51,6 +51,8 @@ type Config struct {
 	// Cluster and Membership serve /admin/v1/nodes and /admin/v1/cluster; without both, these respond with 404.
 	Cluster    Cluster
 	Membership Membership
+	// Drains serves /admin/v1/nodes/{name}/drain; nil on a single node.
+	Drains Drains
 	// Witness is told of each request to the API when it is through. Nil: nobody is.
 	Witness func(Request)
 	// Identity answers what is about accounts, devices, roles and their audit, by credentials of its own: the operator's token opens

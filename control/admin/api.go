@@ -110,6 +110,7 @@ func (o operations) register(api huma.API) {
 	o.registerRecordings(api)
 	o.registerRelay(api)
 	o.registerActivity(api)
+	o.registerDrains(api)
 	huma.Register(api, huma.Operation{
 		OperationID: "make-join-token", Method: http.MethodPost, Path: "/admin/v1/conferences/{room}/tokens", DefaultStatus: http.StatusCreated,
 		Summary: "Create a join token for a room", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},

@@ -110,9 +110,10 @@ type appliance struct {
 	cert     *tlscert.Source // of the HTTPS port
 	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
 	claim    databaseClaim
-	cluster  *cluster  // nil on a single node
-	routing  *routing  // nil on a single node and on a witness-only node
-	meetings *meetings // nil on a witness-only node
+	cluster  *cluster     // nil on a single node
+	routing  *routing     // nil on a single node and on a witness-only node
+	meetings *meetings    // nil on a witness-only node
+	replicas *replication // nil on a single node
 	public   *httpserver.Server
 	admin    *httpserver.Server
 	children []*run.Child
@@ -166,6 +167,9 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	if a.cluster != nil {
 		a.cluster.attachMeetings(a.meetings, a.cfg.Media.MaxSessions)
+		if err := a.openReplication(metrics); err != nil {
+			return err
+		}
 	}
 	if err := a.shareServices(ctx); err != nil {
 		return err
@@ -200,6 +204,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if a.cluster != nil {
 		a.cluster.serve()
 		a.routing.start()
+		a.replicas.start()
 	}
 	return nil
 }
@@ -242,6 +247,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
 	if a.routing != nil {
+		cfg.Drains = a.replicas.drains
 		return a.routing.newAdminHandler(cfg)
 	}
 	return admin.New(cfg, a.log)
@@ -288,6 +294,9 @@ func (a *appliance) stop() error {
 	})
 	defer limit.Stop()
 
+	if a.replicas != nil {
+		a.replicas.stop()
+	}
 	if a.cluster != nil {
 		a.cluster.members.AnnounceShutdown()
 	}

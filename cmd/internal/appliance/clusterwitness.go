@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -29,14 +30,20 @@ func (a *appliance) startWitness(metrics *obs.Metrics) error {
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
+	if err := a.openReplication(metrics); err != nil {
+		return errors.Join(err, adminPort.Close())
+	}
 	nodes := &clusterAdmin{a: a}
-	handler := admin.New(admin.Config{Authorized: adminToken.Matches, Ready: a.ready, Metrics: metrics.Handler(), Cluster: nodes, Membership: nodes}, a.log)
+	handler := admin.New(admin.Config{
+		Authorized: adminToken.Matches, Ready: a.ready, Metrics: metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.replicas.drains,
+	}, a.log)
 	limiter := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log)
 	a.admin = httpserver.OnListener(limiter.Wrap(adminPort), adminCert, handler, new(httpserver.Timeouts), a.log)
 	a.group.Go("admin certificate", adminCert.Watch)
 	a.group.Go("reload", run.OnHangup(a.reloadWitness))
 	a.group.Go("admin", a.admin.Serve)
 	a.cluster.serve()
+	a.replicas.start()
 	return nil
 }
 

@@ -6,11 +6,14 @@ import (
 	"time"
 )
 
-// concurrentMoves bounds the meetings that are frozen at a time, so that each gap stays short.
-const concurrentMoves = 1
-
-// movePollInterval is how often a draining node checks whether the standby is ready.
-const movePollInterval = 200 * time.Millisecond
+const (
+	// concurrentMoves bounds the meetings that are frozen at a time, so that each gap stays short.
+	concurrentMoves = 1
+	// movePollInterval is how often a draining node checks whether the standby is ready.
+	movePollInterval = 200 * time.Millisecond
+	// validationTimeout is how long a move waits for clients to validate a pair with the standby.
+	validationTimeout = 6 * time.Second
+)
 
 // tryMove hands the meeting to its first standby once every participant can follow, or after
 // validationTimeout; the new owner then restarts ICE for the others. It returns nil if the meeting

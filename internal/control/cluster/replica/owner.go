@@ -212,7 +212,7 @@ func (o *owner) replicate(ctx context.Context) (time.Duration, error) {
 		o.log.Debug("checkpoint not committed", "err", err) // the meeting has just ended
 	}
 	if o.term != nil || o.m.draining.Load() {
-		o.succession.refresh(ctx, o.meeting, o.m.draining.Load())
+		o.succession.refresh(ctx, o.meeting)
 	}
 	return pause, nil
 }
@@ -255,8 +255,7 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	o.m.counters.checkpointBytes.Add(int64(len(request.Data)))
 	switch reply.Status {
 	case statusOK:
-		f.sent, f.acknowledged = sent, request.Kind
-		f.noteUnreached(reply.Unreached, time.Now())
+		f.sent, f.acknowledged, f.unreached = sent, request.Kind, reply.Unreached
 	case statusRefused:
 		f.refused = true
 		o.log.Warn("standby refused a checkpoint", "node", f.info.ID, "err", reply.Detail)

@@ -40,8 +40,6 @@ const (
 	// orphanTimeout is how long a standby answers ICE checks for a meeting that has no owner, and
 	// how long a standby or a witness remembers a term without one.
 	orphanTimeout = 20 * time.Second
-	// validationTimeout is how long a client may take to validate a pair with the standby.
-	validationTimeout = 5 * time.Second
 	// refusalBackoff is how long a node is passed over after it refused a checkpoint.
 	refusalBackoff = 10 * time.Second
 )

@@ -8,9 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 )
 
-// moveValidationTimeout replaces validationTimeout while the node drains.
-const moveValidationTimeout = time.Second
-
 // succession is the ordered list of a meeting's standbys. Their ICE candidates have been offered
 // with priorities in this order, so a standby keeps its position for as long as it is usable.
 type succession struct {
@@ -27,7 +24,7 @@ type follower struct {
 
 	acknowledged kind     // the last request that it accepted
 	sent         iceState // of the last ICE-only checkpoint; zero if it holds keys
-	unreached    map[string]time.Time
+	unreached    []string // participants that have no validated pair with it
 	failed       bool
 	refused      bool // it is passed over for refusalBackoff
 }
@@ -107,34 +104,11 @@ func (s *succession) infos() []node.Info {
 }
 
 // refresh restarts ICE for the participants that could not follow the first standby.
-func (s *succession) refresh(ctx context.Context, meeting Meeting, moving bool) {
-	timeout := validationTimeout
-	if moving {
-		timeout = moveValidationTimeout
-	}
-	var overdue []string
-	for participant, since := range s.followers[0].unreached {
-		if time.Since(since) >= timeout {
-			overdue = append(overdue, participant)
-		}
-	}
-	s.refreshing, _ = meeting.RefreshStandby(ctx, overdue) // fails only if the meeting has ended
+func (s *succession) refresh(ctx context.Context, meeting Meeting) {
+	s.refreshing, _ = meeting.RefreshStandby(ctx, s.followers[0].unreached) // fails only if the meeting has ended
 }
 
 // followable reports whether every participant would follow the first standby.
 func (s *succession) followable() bool {
 	return len(s.followers) > 0 && s.refreshing == 0 && len(s.followers[0].unreached) == 0
-}
-
-// noteUnreached records the standby's report, and since when each participant has been in it.
-func (f *follower) noteUnreached(participants []string, now time.Time) {
-	before := f.unreached
-	f.unreached = make(map[string]time.Time, len(participants))
-	for _, p := range participants {
-		since, ok := before[p]
-		if !ok {
-			since = now
-		}
-		f.unreached[p] = since
-	}
 }
