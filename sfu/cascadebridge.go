@@ -116,6 +116,16 @@ func (b *Bridge) Remotes() (members []Member, err error) {
 	return members, err
 }
 
+// Inspect describes the local endpoints to operators.
+func (b *Bridge) Inspect() (endpoints []EndpointInfo, err error) {
+	err = b.do(func(c *conference) error {
+		info, err := c.info()
+		endpoints = info.Endpoints
+		return err
+	})
+	return endpoints, err
+}
+
 func (b *Bridge) describeLocal(e *endpoint) Member {
 	m := Member{ID: e.id, Label: e.label, Node: b.self, Shard: e.shard.index, Circle: e.circle.name}
 	for _, p := range e.own {

@@ -38,6 +38,7 @@ type Media struct {
 	Cipher           string  `json:"cipher" doc:"SRTP protection profile; empty before the handshake."`
 	RoundTripSeconds float64 `json:"roundTripSeconds" doc:"Round-trip time; 0 until it has been measured."`
 	Slots            []Slot  `json:"slots" nullable:"false" doc:"Slots in which the participant receives tracks."`
+	Node             string  `json:"node,omitempty" doc:"In a cluster, the node that serves the participant's media."`
 }
 
 // Slot is one stream to a participant.

@@ -16,13 +16,20 @@ type Cluster struct {
 	WitnessOnly bool   `toml:"witness_only" doc:"Only act as the witness of failovers, so that two nodes can have a third vote. The node serves no meetings, opens no public port and needs no database."`
 	Placement   string `toml:"placement" doc:"Where a meeting starts: \"load\" selects the least loaded node in the region of the node that its first participant reaches, and \"entry\" selects that node itself while it has capacity."`
 	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 7.5 times as long. Raise it for a cluster that spans continents."`
+
+	CascadeThreshold int `toml:"cascade_threshold" doc:"Participants of one meeting on one node from which further ones are served by other nodes. Participants who connect in another region, or to a full node, are served elsewhere regardless. 0 keeps every meeting on one node."`
 }
 
-func defaultCluster() Cluster { return Cluster{Listen: ":8445", Placement: "load", MaxRTTMs: 100} }
+func defaultCluster() Cluster {
+	return Cluster{Listen: ":8445", Placement: "load", MaxRTTMs: 100, CascadeThreshold: 200}
+}
 
 var clusterLabel = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]*)?$`)
 
 func (c Cluster) validate(wrong func(key, format string, args ...any)) {
+	if c.CascadeThreshold < 0 {
+		wrong("cluster.cascade_threshold", "%d is negative", c.CascadeThreshold)
+	}
 	for _, label := range []struct {
 		key, value string
 		limit      int

@@ -32,9 +32,14 @@ func (m *meetings) endpoints(ctx context.Context) (map[string]map[string]sfu.End
 	if err != nil {
 		return nil, err
 	}
+	if m.cascade != nil {
+		conferences = append(conferences, m.cascade.Inspect(ctx)...)
+	}
 	out := make(map[string]map[string]sfu.EndpointInfo, len(conferences))
 	for _, c := range conferences {
-		out[c.ID] = make(map[string]sfu.EndpointInfo, len(c.Endpoints))
+		if out[c.ID] == nil {
+			out[c.ID] = make(map[string]sfu.EndpointInfo, len(c.Endpoints))
+		}
 		for _, e := range c.Endpoints {
 			out[c.ID][string(e.Participant)] = e
 		}

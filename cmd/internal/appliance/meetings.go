@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cascade"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
@@ -41,6 +42,7 @@ const reconnectDelay = time.Second
 // view of them.
 type meetings struct {
 	node       *sfu.Node
+	cascade    *cascade.Media // nil on a single node
 	relay      *turnServer
 	keys       *relay.Relay  // nil: no KMS
 	identity   *identityLink // nil: no identity service
@@ -101,7 +103,8 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	signals := signaling.Config{Media: media, Auth: m.tokens, Streams: m.tokens, ICE: m.relay, Directory: m.rooms, Participants: cfg.Media.MaxParticipants, Viewers: cfg.Media.MaxViewers}
 	if routes != nil {
 		routes.attach(m, roomIDs, metrics)
-		signals.ICE = routes.relays
+		m.cascade = newCascade(media, cfg.Cluster, routes, log)
+		signals.ICE, signals.Media = routes.relays, m.cascade
 	}
 	if signals.DefaultEncryption, err = signaling.ParseEncryptionPolicy(cfg.Encryption.Default); err != nil {
 		return nil, fmt.Errorf("encryption.default: %w", err)
@@ -137,6 +140,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		return nil, err
 	}
 	m.releaser = newMemoryReleaser(m.service)
+	if m.cascade != nil {
+		m.releaser.Observer = m.cascade.Observe(m.service)
+	}
 	m.relay.allocated = m.releaser.allocated
 	public, err := publicAddresses(cfg.Media)
 	if err != nil {
@@ -173,7 +179,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		return nil, fmt.Errorf("media.port: %w (%s)", err, doctorHint)
 	}
 	m.steering.expose(metrics)
-	media.Node = m.node
+	if media.Node = m.node; m.cascade != nil {
+		startCascade(m.cascade, metrics)
+	}
 	if cfg.Media.TCP {
 		m.serveICETCP(port, log, metrics)
 	}
@@ -298,6 +306,9 @@ func (m *meetings) close() error {
 	}
 	if m.service != nil {
 		errs = append(errs, m.service.Close())
+	}
+	if m.cascade != nil {
+		m.cascade.Close()
 	}
 	if m.watching != nil {
 		errs = append(errs, m.watching.Stop())

@@ -71,6 +71,7 @@ func (c *clusterMeetings) Conference(ctx context.Context, room string) (admin.Co
 
 func (c *clusterMeetings) addNodes(conference *admin.Conference) {
 	conference.Node = string(c.routing.links.Self())
+	addMediaNodes(c.cascade, conference)
 	if c.routing.replicas != nil {
 		conference.Standby = string(c.routing.replicas.Standby(conference.Room))
 	}

@@ -14,11 +14,14 @@
 package cascade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -232,8 +235,8 @@ func (m *Media) findMeeting(room string) *meeting {
 	return m.meetings[room]
 }
 
-// Adopt takes over the cascade of a meeting that has just been activated on this node, and
-// reattaches its edges in the background. It returns all endpoints of the meeting.
+// Adopt implements signaling.MovableMedia. It takes over the cascade of a meeting that has just
+// been activated on this node, and reattaches its edges in the background.
 func (m *Media) Adopt(ctx context.Context, room string, local map[sfu.ParticipantID]signaling.Endpoint) map[sfu.ParticipantID]signaling.Endpoint {
 	all := make(map[sfu.ParticipantID]signaling.Endpoint, len(local))
 	for id, e := range local {
@@ -253,18 +256,36 @@ func (m *Media) Adopt(ctx context.Context, room string, local map[sfu.Participan
 	return all
 }
 
-// Remote describes an endpoint on an edge.
-type Remote struct {
-	sfu.Member
-	State sfu.State
+// NodeOf returns the node that has a participant's endpoint.
+func (m *Media) NodeOf(room string, id sfu.ParticipantID) node.ID {
+	if mt := m.findMeeting(room); mt != nil {
+		return cmp.Or(mt.findEdgeOf(id), m.self)
+	}
+	return m.self
 }
 
-// Remotes returns the endpoints that a room has on edges.
-func (m *Media) Remotes(room string) []Remote {
-	if mt := m.findMeeting(room); mt != nil {
-		return mt.listRemotes()
+// Inspect describes the endpoints that this node's meetings have on edges, with one entry per
+// meeting and edge. For an edge that does not reply within a second, it has only their states.
+func (m *Media) Inspect(ctx context.Context) (infos []sfu.ConferenceInfo) {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	m.mu.Lock()
+	meetings := slices.Collect(maps.Values(m.meetings))
+	m.mu.Unlock()
+	var inspections []inspection
+	for _, mt := range meetings {
+		inspections = append(inspections, mt.startInspections()...)
 	}
-	return nil
+	for _, i := range inspections {
+		if i.call != nil {
+			select {
+			case <-i.call.done:
+			case <-ctx.Done():
+			}
+		}
+		infos = append(infos, i.result())
+	}
+	return infos
 }
 
 type counters struct {

@@ -66,7 +66,7 @@ func (c *edgeConference) reportEvent(event sfu.Event) {
 func (c *edgeConference) handleCommand(ctx context.Context, cmd *command) {
 	r := report{Call: cmd.Call}
 	err := c.execute(ctx, cmd, &r)
-	if err == nil && cmd.Op.changesMember() {
+	if cmd.Op.changesMember() {
 		r.Member = c.describe(cmd.Participant)
 	}
 	if err != nil && !errors.As(err, &r.Error) {
@@ -107,6 +107,10 @@ func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) e
 		default:
 		}
 		return nil
+	case opInspect:
+		var err error
+		r.Endpoints, err = c.bridge.Inspect()
+		return err
 	case opJoin:
 		return c.join(ctx, cmd)
 	case opClose:
@@ -128,6 +132,11 @@ func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) e
 func (e *edgeEndpoint) execute(ctx context.Context, cmd *command, r *report) (err error) {
 	switch {
 	case cmd.Op == opPublish && len(cmd.Publish) == 1:
+		// The owner refuses a second track of a source, so an existing one is unknown to the client:
+		// its request timed out, or was repeated after a takeover.
+		if tracks, _ := e.Tracks(ctx); tracks[cmd.Publish[0].Source] != "" {
+			_ = e.Unpublish(ctx, tracks[cmd.Publish[0].Source])
+		}
 		r.Track, err = e.Publish(ctx, cmd.Publish[0])
 		return err
 	case cmd.Op == opUnpublish:

@@ -52,7 +52,16 @@ func newEdgeLink(mt *meeting, id node.ID, h hello) *edgeLink {
 	}
 }
 
-// addEndpoint and sendMembers are called with the meeting's lock held.
+// startCall, addEndpoint and sendMembers are called with the meeting's lock held.
+func (l *edgeLink) startCall(cmd command, e *remoteEndpoint) *call {
+	l.lastCall++
+	cmd.Call = l.lastCall
+	c := &call{endpoint: e, op: cmd.Op, done: make(chan struct{})}
+	l.calls[cmd.Call] = c
+	l.stream.send(cmd)
+	return c
+}
+
 func (l *edgeLink) addEndpoint(id sfu.ParticipantID) *remoteEndpoint {
 	e := &remoteEndpoint{edge: l, id: id, state: sfu.StateConnecting}
 	l.endpoints[id] = e
@@ -212,7 +221,9 @@ func (l *edgeLink) completeCall(r *report) {
 	if c.overdue {
 		l.overdue--
 	}
-	c.endpoint.applyReply(c)
+	if c.endpoint != nil {
+		c.endpoint.applyReply(c)
+	}
 }
 
 // penalize keeps new endpoints off a node for a while.

@@ -160,15 +160,50 @@ func (mt *meeting) countRemotes(counts map[node.ID]int) {
 	}
 }
 
-func (mt *meeting) listRemotes() (remotes []Remote) {
+// findEdgeOf returns the edge of a participant, or "" if it has none.
+func (mt *meeting) findEdgeOf(id sfu.ParticipantID) node.ID {
 	mt.mu.Lock()
 	defer mt.mu.Unlock()
 	for _, edge := range mt.edges {
-		for _, e := range edge.endpoints {
-			if e.joined {
-				remotes = append(remotes, Remote{e.member, e.state})
-			}
+		if edge.endpoints[id] != nil {
+			return edge.node
 		}
 	}
-	return remotes
+	return ""
+}
+
+// inspection is a request for the details of an edge's endpoints.
+type inspection struct {
+	known sfu.ConferenceInfo // without the edge's reply
+	call  *call              // nil if the edge is disconnected
+}
+
+func (mt *meeting) startInspections() (inspections []inspection) {
+	mt.mu.Lock()
+	defer mt.mu.Unlock()
+	for _, edge := range mt.edges {
+		i := inspection{known: sfu.ConferenceInfo{ID: mt.room}}
+		for id, e := range edge.endpoints {
+			i.known.Endpoints = append(i.known.Endpoints, sfu.EndpointInfo{Participant: id, State: e.state})
+		}
+		if edge.disconnectedAt.IsZero() {
+			i.call = edge.startCall(command{Op: opInspect}, nil)
+		}
+		inspections = append(inspections, i)
+	}
+	return inspections
+}
+
+// result does not wait for the reply.
+func (i inspection) result() sfu.ConferenceInfo {
+	if i.call != nil {
+		select {
+		case <-i.call.done:
+			if i.call.reply.Error == nil {
+				i.known.Endpoints = i.call.reply.Endpoints
+			}
+		default:
+		}
+	}
+	return i.known
 }

@@ -38,10 +38,11 @@ type operation string
 
 // Operations on the conference.
 const (
-	opAttach operation = "attach" // Members: those that the owner expects on the edge; Keep: all others
-	opSet    operation = "set"    // Members: a participant on another node
-	opRemove operation = "remove" // Participant: the same
-	opEnd    operation = "end"
+	opAttach  operation = "attach" // Members: those that the owner expects on the edge; Keep: all others
+	opSet     operation = "set"    // Members: a participant on another node
+	opRemove  operation = "remove" // Participant: the same
+	opInspect operation = "inspect"
+	opEnd     operation = "end"
 )
 
 // Operations on the endpoint of Participant, named after the methods of signaling.Endpoint.
@@ -94,4 +95,6 @@ type report struct {
 	Track  sfu.TrackID `json:",omitempty"` // result of opPublish
 	Member *sfu.Member `json:",omitempty"`
 	Event  *sfu.Event  `json:",omitempty"`
+
+	Endpoints []sfu.EndpointInfo `json:",omitempty"` // result of opInspect
 }

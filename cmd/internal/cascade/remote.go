@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// A call waits this long for the edge, because a meeting's checkpoint waits for its calls.
+// How long a call waits for the edge. A session's later requests wait behind it.
 const (
 	// resultTimeout applies to calls that fail without a reply: join and publish.
 	resultTimeout = 2 * time.Second
@@ -25,7 +26,7 @@ func endpointGone() *wire.Error {
 
 // call is a command that expects a reply.
 type call struct {
-	endpoint *remoteEndpoint
+	endpoint *remoteEndpoint // nil for opInspect
 	op       operation
 	done     chan struct{}
 	reply    *report // set before done is closed
@@ -49,23 +50,20 @@ type remoteEndpoint struct {
 }
 
 func (e *remoteEndpoint) startCall(cmd command) *call {
-	l := e.edge
-	l.lastCall++
-	cmd.Call, cmd.Participant = l.lastCall, e.id
-	c := &call{endpoint: e, op: cmd.Op, done: make(chan struct{})}
-	l.calls[cmd.Call] = c
-	l.stream.send(cmd)
-	return c
+	cmd.Participant = e.id
+	return e.edge.startCall(cmd, e)
 }
 
 // awaitReply returns the reply of a call, or nil if it does not arrive in time.
 func (e *remoteEndpoint) awaitReply(ctx context.Context, c *call, timeout time.Duration) *report {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	select {
-	case <-c.done:
-	case <-ctx.Done():
-	}
+	signaling.Yield(ctx, func() {
+		select {
+		case <-c.done:
+		case <-ctx.Done():
+		}
+	})
 	e.edge.meeting.mu.Lock()
 	defer e.edge.meeting.mu.Unlock()
 	if c.reply == nil {
@@ -95,7 +93,7 @@ func (e *remoteEndpoint) applyReply(c *call) {
 		e.overdue--
 	}
 	r := c.reply
-	if e.closed || c.op == opJoin && (c.overdue || r.Member == nil) {
+	if e.closed || c.op == opJoin && (c.overdue || r.Member == nil || r.Error != nil) {
 		return
 	}
 	if c.op == opPublish && c.overdue && r.Error == nil { // the client was told that it failed
