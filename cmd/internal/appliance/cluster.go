@@ -60,7 +60,10 @@ func (a *appliance) openCluster(metrics *obs.Metrics) error {
 	if err := c.loadMembership(a.cfg); err != nil {
 		return err
 	}
-	var err error
+	err := c.renewCertificate()
+	if err != nil {
+		return err
+	}
 	if c.sockets, err = listenCluster(cfg.Listen); err != nil {
 		return err
 	}
@@ -98,7 +101,7 @@ func (a *appliance) openCluster(metrics *obs.Metrics) error {
 // loadMembership reads the cluster directory and checks the configuration against it.
 func (c *cluster) loadMembership(cfg config.Config) (err error) {
 	if err := requireSharedDatabase(cfg); err != nil {
-		return err
+		return fmt.Errorf("%w; to end this node's membership instead, run `sotto ctl cluster leave`", err)
 	}
 	if err := c.loadFiles(); err != nil {
 		return err
@@ -116,10 +119,8 @@ func (c *cluster) loadFiles() (err error) {
 	if c.identity, err = pki.Load(c.dir); err != nil {
 		return err
 	}
-	if c.roster, err = roster.Open(c.dir); err != nil {
-		return err
-	}
-	return c.renewCertificate()
+	c.roster, err = roster.Open(c.dir)
+	return err
 }
 
 func (c *cluster) newLinks() *link.Endpoint {
@@ -127,6 +128,14 @@ func (c *cluster) newLinks() *link.Endpoint {
 		Identity: c.identity, Listener: c.sockets.tcp, Removed: c.roster.Removed, Log: c.log,
 		Resolve: func(id node.ID) (netip.AddrPort, bool) { return c.members.Resolve(id) },
 	})
+}
+
+// openOffline prepares the links and members of a stopped node, which can dial but not accept. It
+// changes no file. The caller closes c.links.
+func (c *cluster) openOffline() {
+	_, _ = c.identity.Renew(time.Now()) // a failure shows as a refused link
+	c.links = c.newLinks()
+	c.members = gossip.New(gossip.Config{Identity: c.identity, Roster: c.roster, Links: c.links})
 }
 
 func (c *cluster) peerAddresses() (addrs []netip.AddrPort) {

@@ -100,24 +100,28 @@ func assessRedundancy(nodes []node.Info) (bool, string) {
 }
 
 // ProbeLinks implements admin.Cluster.
-func (ca *clusterAdmin) ProbeLinks(ctx context.Context) (links []admin.NodeLink, err error) {
+func (ca *clusterAdmin) ProbeLinks(ctx context.Context) ([]admin.NodeLink, error) {
 	if ca.a.cluster == nil {
 		return nil, refuseClusterChange(errNotMember)
 	}
+	return describeLinks(ca.a.cluster.members.Probe(ctx)), nil
+}
+
+func describeLinks(reports []gossip.Report) (links []admin.NodeLink) {
 	text := func(err error) string {
 		if err == nil {
 			return ""
 		}
 		return err.Error()
 	}
-	for _, r := range ca.a.cluster.members.Probe(ctx) {
+	for _, r := range reports {
 		links = append(links, admin.NodeLink{
 			Node: string(r.Peer.ID), Address: r.Peer.Link.String(), Version: r.Peer.Version,
 			OutboundError: text(r.Outbound), InboundError: text(r.Inbound), UDPError: text(r.UDP),
 			RTTSeconds: r.RTT.Seconds(), ClockSkewSeconds: r.ClockSkew.Seconds(), SameDatabase: r.SameDatabase,
 		})
 	}
-	return links, nil
+	return links
 }
 
 // IssueJoinToken implements admin.Cluster.

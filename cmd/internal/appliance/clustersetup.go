@@ -111,14 +111,14 @@ func (s ClusterSetup) Leave(ctx context.Context, force bool) (admin.MembershipCh
 		return admin.MembershipChange{}, errNotMember
 	}
 	if err := c.loadFiles(); err != nil {
-		if force {
-			return admin.MembershipChange{Notes: []string{"The cluster directory was damaged. Run `sotto ctl node remove` on a member."}}, os.RemoveAll(c.dir)
-		}
-		return admin.MembershipChange{}, err
+		return admin.MembershipChange{}, fmt.Errorf("%w; to leave anyway, delete %s and run `sotto ctl node remove` on a member", err, c.dir)
 	}
-	c.links = c.newLinks()
+	c.openOffline()
 	defer c.links.Close()
-	c.members = gossip.New(gossip.Config{Identity: c.identity, Roster: c.roster, Links: c.links})
+	if errors.Is(c.members.CheckPeers(ctx), gossip.ErrDuplicate) {
+		note := "This data directory was a copy. The original node is running and remains a member."
+		return admin.MembershipChange{Cluster: c.id(), Node: string(c.identity.Name()), Notes: []string{note}}, os.RemoveAll(c.dir)
+	}
 	return c.leave(ctx, force)
 }
 
@@ -138,7 +138,7 @@ func (c *cluster) leave(ctx context.Context, force bool) (admin.MembershipChange
 	if alone {
 		change.Notes = append(change.Notes, "It was the last node, and continues as a single node.")
 	} else {
-		change.Notes = append(change.Notes, "It stays stopped. Its data directory still holds the cluster's seed and tokens: delete it, unless the node will join again.")
+		change.Notes = append(change.Notes, "Its data directory still holds the cluster's seed and tokens: delete it, unless the node will join again.")
 	}
 	if err := os.Remove(filepath.Join(c.dir, pki.NodeFile)); err != nil {
 		return change, err

@@ -22,14 +22,14 @@ import (
 const probeTimeout = 2 * time.Second
 
 // Examine runs the checks of `sotto doctor`.
-func Examine(cfg config.Config, dir string) []doctor.Line {
+func Examine(cfg config.Config, dir, version string) []doctor.Line {
 	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: examineEngine(cfg), Steering: examineSteering(cfg.Media)}
 	if running, ok := supervisor.ReadInstance(dir); ok {
 		examined.RunningPID = running.PID
 		examined.Services = examineServices(cfg, dir)
 	}
 	examined.Backups = examineBackups(cfg, dir)
-	return doctor.Examine(examined)
+	return withClusterChecks(doctor.Examine(examined), cfg, dir, version)
 }
 
 // examineEngine opens the TURN engine that serve would choose, and closes it again.

@@ -186,7 +186,7 @@ func (m *Members) CheckPeers(ctx context.Context) error {
 		m.view.observe(r.peer, true)
 		return m.mergeRoster(r.State)
 	})
-	for _, err := range append(errs, <-duplicate) {
+	for _, err := range append([]error{<-duplicate}, errs...) {
 		if err != nil {
 			return err
 		}
