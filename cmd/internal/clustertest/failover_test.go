@@ -72,7 +72,7 @@ func TestRollingUpgradeDropsNoMeeting(t *testing.T) {
 		for range lab.Nodes {
 			owner := m.waitUntilProtected()
 			out := ctl(t, lab.Others(owner)[0], "node", "drain", owner.Name)
-			if !strings.HasSuffix(out, owner.Name+" is empty and can be stopped\n") {
+			if !strings.HasSuffix(out, owner.Name+" is empty and can be stopped") {
 				t.Errorf("drain printed:\n%s", out)
 			}
 			if n := readMetric(t, owner, "sotto_cluster_moves_total"); n != 1 {
@@ -101,7 +101,7 @@ func TestDrainIsRefusedOrCancelled(t *testing.T) {
 			t.Errorf("drain %s: %v, want %q", name, err, want)
 		}
 	}
-	if out := ctl(t, second, "node", "drain", "--cancel", first.Name); out != first.Name+" takes meetings\n" {
+	if out := ctl(t, second, "node", "drain", "--cancel", first.Name); out != first.Name+" takes meetings" {
 		t.Errorf("cancel printed %q", out)
 	}
 	check(t, lab.WaitForMembers(bounded(t), lab.Nodes...))
