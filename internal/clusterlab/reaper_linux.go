@@ -89,6 +89,9 @@ func (l *Lab) reservePort() (uint16, error) {
 }
 
 func isPortFree(address string) bool {
+	// A process forked meanwhile would keep the port bound until its exec.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	tcp, err := net.Listen("tcp", address)
 	if err != nil {
 		return false

@@ -224,6 +224,9 @@ type logRecorder struct {
 func (r *logRecorder) Write(line []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if bytes.Contains(line, []byte("pion=sender_interceptor")) { // a line per second and track while there is no path
+		return len(line), nil
+	}
 	return r.text.Write(line)
 }
 
