@@ -299,33 +299,36 @@ func pause(ctx context.Context, d time.Duration) error {
 // necessary.
 func (l *Lab) Prepare(ctx context.Context) error {
 	for {
-		ready, err := l.refresh(ctx)
-		if ready || err != nil {
+		pending, unreached, err := l.refresh(context.WithoutCancel(ctx))
+		if pending+len(unreached) == 0 || err != nil {
 			return err
 		}
 		if err := pause(ctx, 20*time.Millisecond); err != nil {
-			return err
+			return fmt.Errorf("failover: %d ICE restarts pending, unreached %v: %w", pending, unreached, err)
 		}
 	}
 }
 
-func (l *Lab) refresh(ctx context.Context) (ready bool, err error) {
+func (l *Lab) refresh(ctx context.Context) (pending int, unreached []sfu.ParticipantID, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.over {
-		return false, ErrDone
+		return 0, nil, ErrDone
 	}
-	ready = true
 	for name, rs := range l.replicas {
 		l.copy(ctx, name)
-		unreached := rs.standbys[l.successors()[0]].Unreached()
-		pending, err := l.ring[l.owner].Conference(name).RefreshStandby(ctx, unreached)
-		if err != nil {
-			return false, fmt.Errorf("failover: refresh standby: %w", err)
+		standby := rs.standbys[l.successors()[0]]
+		if standby == nil { // everybody has left
+			continue
 		}
-		ready = ready && pending == 0 && len(unreached) == 0
+		list := standby.Unreached()
+		n, err := l.ring[l.owner].Conference(name).RefreshStandby(ctx, list)
+		if err != nil {
+			return 0, nil, fmt.Errorf("failover: refresh standby: %w", err)
+		}
+		pending, unreached = pending+n, append(unreached, list...)
 	}
-	return ready, nil
+	return pending, unreached, nil
 }
 
 // RestartStandbys makes all standbys lose their state, as a restart would, and return after absence.

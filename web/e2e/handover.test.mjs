@@ -86,7 +86,7 @@ async function startRig(binary, nodes = 2) {
     firstPort: port(info.first),
     secondPort: port(info.second),
     async call(method, path) {
-      const reply = await fetch(info.url + path, { method, signal: AbortSignal.timeout(60_000) })
+      const reply = await fetch(info.url + path, { method })
       const body = await reply.json()
       assert.ok(reply.ok, `${path}: ${body.error}`)
       return body
@@ -228,7 +228,7 @@ function tests() {
       assert.deepEqual(await rig.call('GET', '/offers'), offers, 'nobody got an offer')
       await stillGrowing(people)
     } catch (e) {
-      for (const p of people) console.log(p.name, JSON.stringify(await p.page.evaluate(async () => ({ error: window.call.error, media: window.call.media, states: window.call.states, selected: window.call.selected, ...(await window.call.figures()) }))))
+      await dump(people)
       throw e
     } finally {
       for (const p of people) await p.page.close()
@@ -307,10 +307,17 @@ function tests() {
       await sleep(1500) // idle streams are padded from the third failure on
       await stillGrowing(people)
       for (const p of people) assert.equal(await p.page.evaluate(() => window.call.error), '')
+    } catch (e) {
+      await dump(people)
+      throw e
     } finally {
       for (const p of people) await p.page.close()
       await rig.stop()
     }
+  }
+
+  async function dump(people) {
+    for (const p of people) console.log(p.name, JSON.stringify(await p.page.evaluate(async () => ({ participant: window.call.participant, error: window.call.error, media: window.call.media, states: window.call.states, selected: window.call.selected, ...(await window.call.figures()) }))))
   }
 
   /** Waits until so many streams come, and the pictures among them are decoded. */

@@ -93,7 +93,11 @@ func (r *rig) serve(ctx context.Context) error {
 		_, _ = w.Write(page)
 	})
 	mux.HandleFunc("POST /handover", r.handOver)
-	mux.HandleFunc("POST /prepare", func(w http.ResponseWriter, q *http.Request) { reply(w, struct{}{}, r.lab.Prepare(q.Context())) })
+	mux.HandleFunc("POST /prepare", func(w http.ResponseWriter, q *http.Request) {
+		ctx, cancel := context.WithTimeout(q.Context(), 20*time.Second)
+		defer cancel()
+		reply(w, struct{}{}, r.lab.Prepare(ctx))
+	})
 	mux.HandleFunc("POST /restart", func(w http.ResponseWriter, q *http.Request) {
 		absence, err := time.ParseDuration(q.FormValue("absence"))
 		if err == nil {
