@@ -351,6 +351,11 @@ func (s *conferenceState) valid() bool {
 	if s.Lease > 1<<15 || len(s.Endpoints) != len(s.Sessions) || !inRange(s.Standbys, len(s.Rankings)) {
 		return false
 	}
+	for _, r := range s.Rankings {
+		if len(r.Successors) > maxStandbys || !inRange(r.Rank, maxRank+1-len(r.Successors)) {
+			return false
+		}
+	}
 	speakers, tracks := make(map[uint64]bool), make(map[TrackID]bool)
 	for i := range s.Endpoints {
 		e := &s.Endpoints[i]

@@ -17,7 +17,7 @@ func (e *endpoint) offer() {
 		return
 	}
 	if e.restart {
-		e.restart, e.settled, e.ranking = false, false, e.conf.succession.ranking
+		e.restart, e.settled, e.ranking = false, false, e.ranking.restart(e.conf.succession.ranking)
 		if !e.remote.Fingerprint.IsZero() { // before the first answer there is nothing to restart
 			_ = e.shard.call(func(int64) error { // only a shard that has ended fails
 				e.local = e.sess.Restart()

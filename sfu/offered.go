@@ -83,7 +83,7 @@ func (e *Endpoint) RestartOffered(ctx context.Context, p ICEParams) (ICEParams, 
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)
 		}
-		e.remote, e.ranking = remote, e.conf.succession.ranking
+		e.remote, e.ranking = remote, e.ranking.restart(e.conf.succession.ranking)
 		out = e.ice()
 		return nil
 	})

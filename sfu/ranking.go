@@ -3,6 +3,7 @@ package sfu
 import (
 	"context"
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -24,7 +25,8 @@ func (a StandbyNode) equal(b StandbyNode) bool { return a.ID == b.ID && slices.E
 const (
 	maxStandbys        = 3
 	addressesPerFamily = 2
-	rankStep           = 256 // of the local preference, from one node to the next
+	rankStep           = 16 // of the local preference, from one node to the next
+	maxRank            = (math.MaxUint16 - basePreference) / rankStep
 
 	// unreachedGrace is how long a standby gets to validate a pair before ICE is restarted, in nanoseconds.
 	unreachedGrace = int64(2 * time.Second)
@@ -35,8 +37,8 @@ const (
 // selected one, and Firefox selects only upwards. Firefox also ignores candidates that come later, so
 // a ranking changes only with an ICE restart. It is immutable.
 type ranking struct {
-	Rank       int              // of the owner; 0 for the node that made the ranking
-	Own        []netip.AddrPort // the owner's candidates, unless Rank is 0
+	Rank       int              // of the owner; 0 until the first takeover
+	Own        []netip.AddrPort // the owner's candidates, if it was offered as a standby
 	Successors []StandbyNode
 }
 
@@ -54,14 +56,32 @@ func (r *ranking) candidates(n *Node) []Candidate {
 			}
 		}
 	}
-	if r.Rank == 0 {
-		out = slices.Clip(n.Candidates())
+	if r.Own == nil {
+		out = slices.Clone(n.Candidates())
+		for i := range out {
+			if !out[i].TCP {
+				out[i].Priority += uint32(r.Rank*rankStep) << 8
+			}
+		}
 	}
 	add(r.Rank, r.Own)
 	for i, s := range r.Successors {
 		add(r.Rank+1+i, s.Addrs)
 	}
 	return out
+}
+
+// restart returns the ranking for new ICE credentials, with the successors of list. The owner's rank does
+// not fall, because Chromium also prunes the new pairs if they are below the one that it has selected.
+func (r *ranking) restart(list *ranking) *ranking {
+	rank := r.Rank
+	if r.Own != nil {
+		rank++ // the node's full list may have an address later than Own had
+	}
+	if rank == 0 || rank+maxStandbys >= maxRank {
+		return list
+	}
+	return &ranking{Rank: rank, Successors: list.Successors}
 }
 
 // advance returns the ranking after a takeover by the node with the given candidates, or nil if that is
@@ -199,7 +219,7 @@ func (c *Conference) RefreshStandby(ctx context.Context, unreached []Participant
 				pending++
 			}
 		case !ranked || e.unreachedAt != 0 && now-e.unreachedAt >= unreachedGrace:
-			if !e.ranking.equal(list) || !isRestarting(e) {
+			if !ranked || !isRestarting(e) {
 				e.restart, e.dirty = true, true
 				e.offer()
 			}

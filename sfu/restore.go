@@ -267,8 +267,9 @@ func (t *takeover) announce(own []netip.AddrPort) {
 			continue
 		}
 		if !t.sameSocket {
-			if e.ranking = e.ranking.advance(own); e.ranking == nil {
-				e.ranking = &ranking{}
+			was := e.ranking
+			if e.ranking = was.advance(own); e.ranking == nil {
+				e.ranking = &ranking{Rank: min(was.Rank+1, maxRank)}
 				r.follows = r.follows && len(list.Successors) == 0 // else this node is offered by Config.Standby
 			}
 		}

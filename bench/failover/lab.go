@@ -182,7 +182,11 @@ func (l *Lab) standbyNodes() (out []sfu.StandbyNode) {
 		return nil
 	}
 	for _, i := range l.successors() {
-		out = append(out, sfu.StandbyNode{ID: fmt.Sprint(i + 1), Addrs: []netip.AddrPort{l.ring[i].LocalAddr()}})
+		n := sfu.StandbyNode{ID: fmt.Sprint(i + 1)}
+		for _, c := range l.ring[i].Candidates() {
+			n.Addrs = append(n.Addrs, c.Addr)
+		}
+		out = append(out, n)
 	}
 	return out
 }

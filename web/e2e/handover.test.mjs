@@ -288,7 +288,7 @@ function tests() {
       await rig.call('POST', '/prepare')
       const { to } = await rig.call('POST', `/handover?mode=${mode}`)
       for (const p of people) await until(`${p.name} follows to ${to}`, async () => (await p.figures()).port === port(to))
-      await until(`pion follows to ${to}`, async () => (await rig.call('GET', '/sources')).pion === to)
+      await until(`pion follows to ${to}`, async () => port((await rig.call('GET', '/sources')).pion) === port(to))
     }
 
     try {
@@ -302,7 +302,7 @@ function tests() {
       await step('B fails', 0, move('crash'))
       await step('A is ranked above C', 3, () => rig.call('POST', '/prepare'))
       await step('C is drained to A', 0, move('planned'))
-      await step('the standbys restart', 0, () => rig.call('POST', `/restart?absence=${process.env.SOTTO_ABSENCE ?? '1s'}`))
+      await step('the standbys restart', 0, () => rig.call('POST', '/restart?absence=1s'))
       await step('A fails again', 0, move('crash'))
       await sleep(1500) // idle streams are padded from the third failure on
       await stillGrowing(people)
