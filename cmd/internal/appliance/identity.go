@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -40,6 +41,10 @@ type identityLink struct {
 	admin    http.Handler // nil: the service is remote and not administered through the appliance
 	sealed   *client.Sealed
 	child    *run.Child // nil: the service is not a child of the appliance
+
+	dial  relay.Dial        // nil: the service is remote
+	feed  *http.Client      // of the follower
+	peers http.RoundTripper // to the identity services of other nodes; nil: none
 }
 
 // newIdentityLink returns the link to the configured identity service, or nil if there is none.
@@ -62,7 +67,8 @@ func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, lo
 	}
 	follow := issuer.Config{URL: "http://identity", Keep: filepath.Join(dir, "identity-issuer"), Log: log}
 	if idCfg.RelayTokenFile == "" {
-		l.relay.Beside(idCfg.Domain, door.Dial(filepath.Join(socketDir, datadir.IdentityRelaySocket)))
+		l.dial = door.Dial(filepath.Join(socketDir, datadir.IdentityRelaySocket))
+		l.relay.Beside(idCfg.Domain, l.dial)
 		transport := unixsock.Transport(filepath.Join(socketDir, datadir.IdentitySocket))
 		follow.Client, l.admin = &http.Client{Transport: transport}, proxyTo("identity", transport)
 	} else {
@@ -73,7 +79,7 @@ func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, lo
 		l.sealed = &client.Sealed{Domain: idCfg.Domain, Roots: roots, Dial: func(ctx context.Context) (link.Conn, error) { return l.relay.Reach(ctx, idCfg.Domain) }}
 		follow.Client = &http.Client{Transport: l.sealed}
 	}
-	l.follower = issuer.Follow(follow)
+	l.feed, l.follower = follow.Client, issuer.Follow(follow)
 	l.accounts = auth.New(tokens, idCfg.Domain, cfg.Server.URL, l.follower, log)
 	return l, nil
 }
@@ -113,6 +119,44 @@ func (l *identityLink) awaitRoots(ctx context.Context) ([][]byte, error) {
 func (l *identityLink) serveTrustRoots(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Access-Control-Allow-Origin", "*") // public data, which the SDK reads from other origins
 	roots, err := l.awaitRoots(r.Context())
+	if err != nil && l.peers != nil {
+		if peerRoots, peerErr := l.fetchPeerRoots(r.Context()); peerErr == nil {
+			roots, err = peerRoots, nil
+		}
+	}
+	l.writeTrustRoots(w, roots, err)
+}
+
+// serveLocalTrustRoots answers another node.
+func (l *identityLink) serveLocalTrustRoots(w http.ResponseWriter, r *http.Request) {
+	roots, err := l.awaitRoots(r.Context())
+	l.writeTrustRoots(w, roots, err)
+}
+
+// trustRoots is the response of GET /api/v1/identity.
+type trustRoots struct {
+	Domain string   `json:"domain"`
+	Roots  [][]byte `json:"roots"`
+}
+
+func (l *identityLink) fetchPeerRoots(ctx context.Context) ([][]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, firstStartTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://node"+peerRootsPath, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := l.peers.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	var document trustRoots
+	err = json.NewDecoder(io.LimitReader(response.Body, 1<<20)).Decode(&document)
+	return document.Roots, err
+}
+
+func (l *identityLink) writeTrustRoots(w http.ResponseWriter, roots [][]byte, err error) {
 	if err != nil {
 		status, detail := http.StatusInternalServerError, "the certificate of the identity service cannot be read"
 		if errors.Is(err, fs.ErrNotExist) {
@@ -123,10 +167,7 @@ func (l *identityLink) serveTrustRoots(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(struct { // the client may have disconnected
-		Domain string   `json:"domain"`
-		Roots  [][]byte `json:"roots"`
-	}{l.domain, roots})
+	_ = json.NewEncoder(w).Encode(trustRoots{l.domain, roots}) // the client may have disconnected
 }
 
 // mount registers the routes for clients.

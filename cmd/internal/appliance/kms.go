@@ -30,8 +30,12 @@ func newKMSRelay(cfg config.KMS, dir string, log *slog.Logger) (*relay.Relay, er
 		return nil, err
 	}
 	r := relay.New(relay.Config{Authorized: authorized, Log: log})
-	r.Beside(cfg.Domain, door.Dial(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir)))))
+	r.Beside(cfg.Domain, dialLocalKMS(cfg, dir))
 	return r, nil
+}
+
+func dialLocalKMS(cfg config.KMS, dir string) relay.Dial {
+	return door.Dial(cmp.Or(cfg.Socket, datadir.KMSSocket(datadir.KMS(dir))))
 }
 
 // kmsAdminProxy returns the admin API's proxy to the KMS, or nil if there is no local KMS.

@@ -16,7 +16,8 @@ import (
 const replayCacheTimeout = time.Second
 
 // shareServices prepares a cluster member for accounts and child services: a DPoP proof is valid on
-// one node only, and only the cluster's first node may create a service. Call it before serving.
+// one node only, the services of other nodes stand in for its own, and only the cluster's first node
+// may create a service. Call it before serving.
 func (a *appliance) shareServices(ctx context.Context) error {
 	if a.cluster == nil {
 		return nil
@@ -26,8 +27,20 @@ func (a *appliance) shareServices(ctx context.Context) error {
 		return err
 	}
 	a.group.Go("shared state", func(ctx context.Context) error { return errors.Join(sharedstate.Purger(db, a.log)(ctx), db.Close()) })
-	if a.meetings.identity != nil {
-		a.meetings.identity.accounts.ShareReplayCache(sharedstate.NewReplayCache(db, replayCacheTimeout))
+	peers := peerServices{a.cluster.links, a.cluster.members}
+	if l := a.meetings.identity; l != nil {
+		l.accounts.ShareReplayCache(sharedstate.NewReplayCache(db, replayCacheTimeout))
+		peers.shareChannel(a.group, l.relay, "identity", l.domain, l.dial, nil)
+		if l.dial != nil { // the documents of a remote service come through the channel
+			peers.shareIdentityDocuments(l)
+		}
+	}
+	if a.meetings.keys != nil {
+		var sealed func(context.Context) bool
+		if runsKMS(a.cfg.KMS) {
+			sealed = isSealed(supervisor.NewProbe(kmsService(a.cfg, a.dir)))
+		}
+		peers.shareChannel(a.group, a.meetings.keys, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), sealed)
 	}
 	// A node can join only through a running member, so the first to get here has created the cluster.
 	self := string(a.cluster.members.Self().ID)
