@@ -476,3 +476,40 @@ func TestCutOffNodeIsNotReady(t *testing.T) {
 	waitForReadiness(t, n1, http.StatusOK, "")
 	m.waitForMedia()
 }
+
+// Joins through every node succeed and reach one meeting while its owner is drained, and while the
+// next owner is killed.
+func TestJoinsWaitForTheNextOwner(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	lab := startLab(t, clusterlab.Config{Nodes: 4})
+	waitForDirectory(t, lab.Nodes...)
+	m := startMeeting(t, lab, 1)
+	joinThrough := func(nodes ...*clusterlab.Node) {
+		t.Helper()
+		for _, n := range nodes {
+			p := m.join("visitor", through(n), withoutVideo)
+			if !slices.ContainsFunc(p.Roster(), func(x wire.Participant) bool { return x.Name == "p1" }) {
+				t.Fatalf("the join through %s reached another meeting: %+v", n, p.Roster())
+			}
+			m.leave(p)
+		}
+	}
+	first := m.waitUntilProtected()
+	if shown := listConferences(t, first).Conferences[0]; lab.Node(shown.Standby) == nil || shown.Standby == first.Name {
+		t.Errorf("owner %s, standby %q", shown.Node, shown.Standby)
+	}
+	drained := make(chan error, 1)
+	go func() {
+		_, err := first.Ctl(bounded(t), "node", "drain")
+		drained <- err
+	}()
+	for len(drained) == 0 {
+		joinThrough(lab.Nodes...)
+	}
+	check(t, <-drained)
+	waitForReadiness(t, first, http.StatusServiceUnavailable, "draining")
+
+	second := m.waitUntilProtected()
+	check(t, second.Kill())
+	joinThrough(lab.Others(second)...)
+}
