@@ -70,11 +70,8 @@ func (c *clusterMeetings) Conference(ctx context.Context, room string) (admin.Co
 }
 
 func (c *clusterMeetings) addNodes(conference *admin.Conference) {
-	conference.Node = string(c.routing.links.Self())
+	conference.Node, conference.Standby = string(c.routing.links.Self()), string(c.routing.replicas.Standby(conference.Room))
 	addMediaNodes(c.cascade, conference)
-	if c.routing.replicas != nil {
-		conference.Standby = string(c.routing.replicas.Standby(conference.Room))
-	}
 }
 
 func (c *clusterMeetings) listOwnConferences(ctx context.Context, _ struct{}) ([]admin.Conference, error) {
