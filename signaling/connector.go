@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -36,7 +35,6 @@ type ConnectorSession interface {
 	// epoch's keys are escrowed.
 	EnterEpoch(ctx context.Context, epoch int64, message string) error
 	// StartRecording starts to record the meeting's ciphertext. Recorder.StopRecording ends that.
-	// After a takeover the recording is running already, and the session joins it.
 	StartRecording(ctx context.Context) error
 	// Done is closed when the connection to the connector is lost.
 	Done() <-chan struct{}
@@ -48,6 +46,12 @@ const (
 	// connectorJoinTimeout bounds the wait for the sponsor's commit.
 	connectorJoinTimeout = 15 * time.Second
 	connectorQueue       = 256 // events
+)
+
+// Failures that another session of the connector would not mend.
+var (
+	errConnectorRefused = errors.New("the host's client refused the connector")
+	errSponsorLeft      = errors.New("the connector must be added again, but the host that admitted it has left")
 )
 
 // roomConnector runs one recording through the connector. It is in the roster and in the group,
@@ -90,33 +94,6 @@ func (c *roomConnector) open(ctx context.Context) error {
 		c.session = session
 	}
 	return err
-}
-
-// reattach replaces the connector of the meeting's previous node with this node's, under the same
-// participant id. The sponsor adds it to the group again; if that fails, the recording ends. The
-// room's lock is held, and the connector has its reference to the room.
-func (c *roomConnector) reattach() {
-	r, s := c.room, c.room.svc
-	group.ResetConnector(r.encryption.group, c.Participant)
-	active, dismissed := r.recording.Active, c.isDismissed()
-	c.recording = c.recording && (active || dismissed)
-	c.reattaching = c.recording
-	s.work.Go(func() {
-		defer s.exit(r)
-		var err error
-		switch {
-		case dismissed && active:
-			err = errors.New("the connector failed on the previous node")
-		case dismissed:
-		case s.cfg.Connector == nil:
-			err = errors.New("this node has no recording connector")
-		default:
-			if err = c.open(context.Background()); err == nil {
-				err = c.followGroup()
-			}
-		}
-		c.leave(err)
-	})
 }
 
 // recordWithConnector admits the connector for a host. It reports false if the recording is to be
@@ -243,7 +220,7 @@ func (c *roomConnector) followGroup() error {
 				err = c.call(func(ctx context.Context) error { return c.session.EnterEpoch(ctx, e.Epoch, e.Commit) })
 			case *wire.E2EEExcluded:
 				if e.Reason == wire.ResetRefused {
-					return errors.New("the host's client refused the connector")
+					return errConnectorRefused
 				}
 				joinTimer.Reset(connectorJoinTimeout)
 				firstEpoch = 0
@@ -271,7 +248,7 @@ func (c *roomConnector) offerKeyPackage(ctx context.Context) error {
 		return nil
 	}
 	if r.encryption.capable[c.Sponsor] == nil {
-		return errors.New("the group was restarted after the host that admitted the connector had left")
+		return errSponsorLeft
 	}
 	defer r.encryption.schedule()
 	if refusal := r.encryption.group.OfferKeyPackage(c.Participant, keyPackage, time.Now()); refusal != nil {
@@ -294,8 +271,11 @@ func (c *roomConnector) startWhenDecryptable(firstEpoch int64) (<-chan struct{},
 		defer r.mu.Unlock()
 		return e.nextChange(), nil
 	}
-	c.recording, c.reattaching = true, false
+	c.recording = true
 	r.mu.Unlock()
+	if c.reattaching {
+		return nil, c.resumeRecording()
+	}
 	if err := c.call(c.session.StartRecording); err != nil {
 		return nil, fmt.Errorf("start the recording: %w", err)
 	}

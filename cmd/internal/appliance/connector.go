@@ -49,3 +49,8 @@ func (n connectorNode) RecordCiphertext(ctx context.Context, room, host string) 
 	r, err := n.meetings.node.Conference(room).StartRecording(ctx, sfu.RecordOptions{By: host, Encrypted: true})
 	return filepath.Join(n.recordings, r.ID), err
 }
+
+func (n connectorNode) RecordingDirectory(ctx context.Context, room string) (string, error) {
+	r, err := n.meetings.node.Conference(room).Recording(ctx)
+	return filepath.Join(n.recordings, r.ID), err
+}

@@ -22,6 +22,8 @@ type Node interface {
 	DialKMS(ctx context.Context) (link.Conn, error)
 	// RecordCiphertext starts a recording of raw packets and returns its directory.
 	RecordCiphertext(ctx context.Context, room, host string) (dir string, err error)
+	// RecordingDirectory returns the directory of a room's running recording.
+	RecordingDirectory(ctx context.Context, room string) (string, error)
 }
 
 // Client implements signaling.Connector with the connector that listens on Socket.
@@ -104,6 +106,19 @@ func (s *session) StartRecording(ctx context.Context) error {
 		return err
 	}
 	if s.file, err = os.OpenFile(filepath.Join(dir, escrowFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+		return err
+	}
+	return s.flushRecords()
+}
+
+// ResumeRecording implements signaling.ResumableConnectorSession. The file exists if an earlier
+// session has failed.
+func (s *session) ResumeRecording(ctx context.Context) error {
+	dir, err := s.node.RecordingDirectory(ctx, s.assignment.Room)
+	if err != nil {
+		return err
+	}
+	if s.file, err = os.OpenFile(filepath.Join(dir, escrowFile), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
 		return err
 	}
 	return s.flushRecords()
