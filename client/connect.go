@@ -116,8 +116,11 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 	}()
 	reply, err := l.first(ctx, conn, r)
 	if l.session.cfg.Knock && errors.Is(err, &wire.Error{Code: wire.InLobby}) {
-		if _, err := l.first(ctx, conn, &wire.Knock{Version: wire.Version, Token: r.Token, Name: r.Name}); err != nil {
+		if reply, err = l.first(ctx, conn, &wire.Knock{Version: wire.Version, Token: r.Token, Name: r.Name, ResumeToken: l.knockToken}); err != nil {
 			return nil, false, err
+		}
+		if ok, is := reply.(*wire.KnockOK); is {
+			l.knockToken = ok.ResumeToken
 		}
 		knocked = true
 		if r.Pass, err = awaitAdmission(ctx, conn); err != nil {

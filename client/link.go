@@ -27,6 +27,7 @@ type link struct {
 	session    *session
 	sessionID  string
 	secret     string        // that resume needs
+	knockToken string        // keeps the place in the lobby across connections
 	window     time.Duration // how long the server keeps a disconnected session
 	beat       time.Duration
 	lastSeq    atomic.Int64

@@ -52,12 +52,12 @@ test('who knocks waits, through a lost connection, until a host opens', async ()
   const { over, hosted, next } = await knocking();
   const first = await next();
   expect(first.sent[0]).toMatchObject({ type: 'knock', token: 't1', name: 'Ann' });
-  first.push({ re: 1, type: 'knock.ok', knock: 'k' });
+  first.push({ re: 1, type: 'knock.ok', knock: 'k', resumeToken: 'r' });
   first.push({ seq: 1, type: 'lobby', state: 'waiting', hosted: false });
   first.onclose?.();
   const second = await next(1000);
   expect(second).not.toBe(first);
-  expect(second.sent[0]).toMatchObject({ token: 't2' });
+  expect(second.sent[0]).toMatchObject({ token: 't2', resumeToken: 'r' });
   second.push({ seq: 1, type: 'lobby', state: 'waiting', hosted: true });
   second.push({ seq: 2, type: 'lobby', state: 'admitted', hosted: true, pass: 'p' });
   expect(await over).toBe('p');

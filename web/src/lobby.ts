@@ -31,6 +31,8 @@ export class Lobby {
   private ended = false;
   private tries = 0;
   private heard = true;
+  /** Keeps the place in the queue, or a host's decision, across connections. */
+  private resumeToken: string | undefined;
 
   constructor(url: string, name: string, hooks: LobbyHooks) {
     this.url = url;
@@ -62,7 +64,7 @@ export class Lobby {
     this.socket = socket;
     socket.onopen = () => {
       clearTimeout(this.openTimer);
-      socket.send(JSON.stringify({ id: 1, type: 'knock', version: protocolVersion, token, name: this.name }));
+      socket.send(JSON.stringify({ id: 1, type: 'knock', version: protocolVersion, token, name: this.name, resumeToken: this.resumeToken }));
     };
     socket.onmessage = (message) => this.receive(JSON.parse(String(message.data)));
     socket.onclose = () => this.again(new Failure('network'));
@@ -81,10 +83,11 @@ export class Lobby {
     }, pingEveryMs);
   }
 
-  private receive(frame: LobbyEvent | { type: 'error'; error: WireError } | { type: 'knock.ok' | 'ping.ok' }): void {
+  private receive(frame: LobbyEvent | { type: 'error'; error: WireError } | { type: 'knock.ok'; resumeToken?: string } | { type: 'ping.ok' }): void {
     this.heard = true;
     if (frame.type === 'error') return this.again(new Failure(frame.error.code, frame.error.message, frame.error.retryAfterMs));
     this.tries = 0;
+    if (frame.type === 'knock.ok') this.resumeToken = frame.resumeToken;
     if (frame.type !== 'lobby') return;
     trace('lobby', frame.state);
     if (frame.state === 'waiting') this.hooks.waiting(frame.hosted);
