@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,6 +92,7 @@ var (
 	getEncryption = Domain.Query(`SELECT policy, zero_trust FROM room_encryption WHERE room = ?`)
 	setEncryption = Domain.Query(`INSERT INTO room_encryption (room, policy, zero_trust) VALUES (?, ?, ?)
 		ON CONFLICT (room) DO UPDATE SET policy = excluded.policy, zero_trust = excluded.zero_trust`)
+	addEncryption = Domain.Query(`INSERT INTO room_encryption (room, policy, zero_trust) VALUES (?, ?, ?) ON CONFLICT (room) DO NOTHING`)
 )
 
 // EncryptionPolicy implements EncryptionPolicies.
@@ -111,18 +113,29 @@ func (r *Rooms) EncryptionPolicy(ctx context.Context, room string) (EncryptionPo
 
 // SetEncryptionPolicy implements EncryptionPolicies.
 func (r *Rooms) SetEncryptionPolicy(ctx context.Context, room string, p EncryptionPolicy) error {
+	return r.storeEncryptionPolicy(ctx, room, p, true)
+}
+
+// storeEncryptionPolicy keeps a room's existing policy unless replace is set.
+func (r *Rooms) storeEncryptionPolicy(ctx context.Context, room string, p EncryptionPolicy, replace bool) error {
 	if r.db == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.encryption[room] = p
+		if replace || r.encryption[room].Level == "" {
+			r.encryption[room] = p
+		}
 		return nil
+	}
+	query := addEncryption
+	if replace {
+		query = setEncryption
 	}
 	var zeroTrust int64
 	if p.ZeroTrust {
 		zeroTrust = 1
 	}
 	if err := r.db.Update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(setEncryption, room, string(p.Level), zeroTrust)
+		_, err := tx.Exec(query, room, string(p.Level), zeroTrust)
 		return err
 	}); err != nil {
 		return fmt.Errorf("signaling: store the encryption policy: %w", err)
@@ -149,6 +162,15 @@ func (e Encryption) Policy(ctx context.Context, room string) (EncryptionPolicy, 
 		return p, nil
 	case s.cfg.DefaultEncryption.Level != wire.EncryptionRequired:
 		return s.cfg.DefaultEncryption, nil
+	}
+	if rooms, ok := s.cfg.EncryptionPolicies.(*Rooms); ok && currentCluster(s) != nil { // without claiming the room
+		if err = rooms.storeEncryptionPolicy(ctx, id, s.cfg.DefaultEncryption, false); err == nil {
+			p, err = rooms.EncryptionPolicy(ctx, id)
+		}
+		if err != nil {
+			return p, s.public(err, "store the encryption policy")
+		}
+		return p, nil
 	}
 	err = e.withRoom(ctx, id, func(r *roomEncryption) *wire.Error {
 		p = r.policy()
@@ -184,6 +206,16 @@ func (e Encryption) withRoom(ctx context.Context, id string, f func(*roomEncrypt
 func (e Encryption) initPolicy(ctx context.Context, id string, asked EncryptionPolicy, personal bool) error {
 	cfg := &e.Service.cfg
 	minimum := cfg.minimumEncryption(ctx, "")
+	if currentCluster(e.Service) != nil && (asked.Level != "" && personal || asked.Level == "" && minimum.rank() > 0) {
+		// Another node may run a meeting in the room, so the room is claimed only for a change.
+		current, err := cfg.EncryptionPolicies.EncryptionPolicy(ctx, id)
+		if err != nil || current == cmp.Or(asked, current, cfg.DefaultEncryption).atLeast(minimum) {
+			return err
+		}
+		if current.Level == "" && asked.Level == "" && cfg.DefaultEncryption.rank() >= minimum.rank() {
+			return nil
+		}
+	}
 	switch {
 	case asked.Level != "" && personal:
 		return e.SetPolicy(ctx, id, asked.atLeast(minimum))

@@ -190,6 +190,9 @@ func TestResumeWindowAfterTakeover(t *testing.T) {
 		ann.forget()
 		p.move()
 		ann.follow()
+		if roster := p.svc.Rooms()[0].Participants; !roster[1].Connected || roster[2].Connected {
+			t.Errorf("roster %+v", roster)
+		}
 		advanceClock(resumeGrace - time.Millisecond)
 		unseen[*wire.Updated](ann)
 		advanceClock(time.Millisecond)
@@ -248,7 +251,7 @@ func TestExportWaitsForNeitherDatabaseNorClients(t *testing.T) {
 		resume = make(chan struct{})
 		c.Directory = stalledDirectory{c.Directory, resume}
 	}, func(t *testing.T, p *nodePair) {
-		hosts := []*client{p.encryptingMember("Ann", true), p.encryptingMember("Bob", true), p.encryptingMember("Cy", true)}
+		hosts := []*client{p.encrypting("Ann", true), p.encrypting("Bob", true), p.encrypting("Cy", true)}
 		door := &wire.SetDoor{Door: wire.Door{Lobby: true}}
 		go hosts[0].sendAs(100, door)
 		go hosts[1].sendAs(100, door)                // waits for the first
@@ -282,13 +285,6 @@ func TestExportWaitsForNeitherDatabaseNorClients(t *testing.T) {
 	})
 }
 
-func (w *world) encryptingMember(name string, host bool, publish ...wire.Publication) *client {
-	w.t.Helper()
-	c := w.connect()
-	c.join = must[*wire.JoinOK](c, &wire.Join{Version: 1, Token: w.joinToken(host), Name: name, Publish: publish, E2EE: wire.E2EEVersion})
-	return c
-}
-
 func TestActivationClearsHalfDoneJoinsAndDepartures(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		ann, bob, cy := p.member("Ann", true), p.member("Bob", false), p.member("Cy", false)
@@ -306,6 +302,24 @@ func TestActivationClearsHalfDoneJoinsAndDepartures(t *testing.T) {
 		ann.follow()
 		if info, _ := p.svc.Room(p.room); len(info.Participants) != 1 || p.media.Open() != 1 || len(eventsOf[*wire.Left](ann)) != 2 {
 			t.Errorf("%d endpoints for %+v", p.media.Open(), info.Participants)
+		}
+	})
+}
+
+func TestActivationFinishesClosingARoom(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		p.member("Ann", true)
+		p.member("Bob", false)
+		p.meeting().Hold()
+		release := p.media.Block("Close")
+		go func() { _ = p.svc.CloseRoom(t.Context(), p.room) }()
+		<-p.media.Blocked() // one of the two has been removed
+		c := p.export(sfu.Copy)
+		p.meeting().Abandon()
+		release()
+		synctest.Wait()
+		if m := p.activate(c); !isSignalled(m.Done()) || p.media.Open() != 0 {
+			t.Errorf("%d endpoints in %+v", p.media.Open(), p.svc.Rooms())
 		}
 	})
 }
@@ -381,7 +395,7 @@ func TestBreakoutTimerSurvivesAMove(t *testing.T) {
 
 func TestCommitTaskSurvivesAMove(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		ann := p.encryptingMember("Ann", true)
+		ann := p.encrypting("Ann", true)
 		must[*wire.E2EEKeyOK](ann, &wire.E2EEKey{KeyPackage: "ann"})
 		task := see[*wire.E2EETask](ann)
 		must[*wire.E2EECommitOK](ann, &wire.E2EECommit{Task: task.Task, Commit: "first", More: true})
@@ -505,4 +519,31 @@ func TestOnlyTheOwnerServesARoom(t *testing.T) {
 		ann.follow()
 		p.member("Bob", false)
 	})
+}
+
+// personalAccount signs every caller in.
+type personalAccount struct{}
+
+func (personalAccount) Account(context.Context) string { return "account" }
+
+func TestLinksNeedNoClaim(t *testing.T) {
+	required := EncryptionPolicy{Level: wire.EncryptionRequired}
+	w := newWorld(t, func(c *Config) { c.DefaultEncryption, c.Accounts = required, personalAccount{} })
+	NewHandovers(w.svc).SetCluster(&testCluster{claim: func() error { return refuse(wire.Unavailable, "another node owns the room", "") }})
+	m, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, wire.MeetingRequest{Personal: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := Encryption{w.svc}.Policy(t.Context(), m.Room)
+	if stored, _ := w.rooms.EncryptionPolicy(t.Context(), m.Room); err != nil || got != required || stored != required {
+		t.Errorf("policy %v, stored %v, error %v", got, stored, err)
+	}
+	same := wire.MeetingRequest{Personal: true, Encryption: wire.EncryptionRequired}
+	if _, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, same); err != nil {
+		t.Errorf("the same policy again: %v", err)
+	}
+	same.ZeroTrust = true
+	if _, err := w.svc.OpenMeeting(t.Context(), Caller{Loopback: true}, same); !errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
+		t.Errorf("a change behind the owner's back: %v", err)
+	}
 }

@@ -26,7 +26,7 @@ type history struct {
 
 func newHistory(p *nodePair, seed uint64) *history {
 	h := &history{nodePair: p, rand: rand.New(rand.NewPCG(seed, 0)), seen: map[*client]int{}}
-	h.members = append(h.members, p.encryptingMember("Host", true, mic, camera))
+	h.members = append(h.members, p.encrypting("Host", true))
 	must[*wire.E2EEKeyOK](h.members[0], &wire.E2EEKey{KeyPackage: "host"})
 	return h
 }

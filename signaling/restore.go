@@ -2,6 +2,7 @@ package signaling
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -189,6 +190,9 @@ func (x *restoration) resume(now time.Time) {
 	}
 	r.mu.Unlock()
 
+	if x.state.closed {
+		r.close(context.Background())
+	}
 	for _, sess := range x.lost {
 		sess.end(ending{reason: wire.LeftError, code: wire.CloseExpired, text: "media was lost"})
 	}

@@ -1,7 +1,9 @@
 package signaling
 
 import (
+	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -83,16 +85,16 @@ func (r *room) find(participant string) *Session {
 	return nil
 }
 
-// close lets nobody in any more and returns who is here.
-func (r *room) close() []*Session {
+// close refuses further joins, and ends all knocks and sessions.
+func (r *room) close(ctx context.Context) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.closed = true
-	members := make([]*Session, 0, len(r.members))
-	for _, m := range r.members {
-		members = append(members, m)
+	members := slices.Collect(maps.Values(r.members))
+	r.mu.Unlock()
+	_, _ = r.lobby.resolveKnocks(ctx, nil, wire.LobbyClosed, "") // only an admission can fail
+	for _, sess := range members {
+		sess.end(ending{reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedClosed}, code: wire.CloseRemoved, text: "room closed"})
 	}
-	return members
 }
 
 // sendToAll sends an event to all participants of a breakout at once. The lock is held.

@@ -332,13 +332,7 @@ func (s *Service) CloseRoom(ctx context.Context, room string) error {
 	if r == nil {
 		return nil
 	}
-	members := r.close()
-	if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyClosed, ""); refusal != nil {
-		return refusal
-	}
-	for _, sess := range members {
-		sess.end(ending{reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedClosed}, code: wire.CloseRemoved, text: "room closed"})
-	}
+	r.close(ctx)
 	return nil
 }
 

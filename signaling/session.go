@@ -466,7 +466,8 @@ func (sess *Session) enqueueEvent(b wire.Body, now bool) {
 func (sess *Session) describe() wire.Participant {
 	signals := sess.room.reactions.board.Signals(string(sess.participant))
 	p := wire.Participant{
-		ID: string(sess.participant), Name: sess.name, Role: sess.principal.Role, Connected: sess.link != nil || sess.direct,
+		ID: string(sess.participant), Name: sess.name, Role: sess.principal.Role,
+		Connected: sess.link != nil || sess.direct || sess.expiry != nil && sess.expiry.hidden,
 		Broadcast: sess.broadcast != nil,
 		Tracks:    make([]wire.Track, 0, len(sess.media.tracks)), Data: sess.media.data,
 		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),

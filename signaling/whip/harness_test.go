@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -51,7 +52,7 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 	if w.svc, err = signaling.New(cfg, nil); err != nil {
 		t.Fatal(err)
 	}
-	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc}, nil); err != nil {
+	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc, Secret: transporttest.UfragKey(t)}, nil); err != nil {
 		t.Fatal(err)
 	}
 	media.Node = w.node

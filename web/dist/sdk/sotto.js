@@ -7099,6 +7099,7 @@ var hf = class {
 	ended = !1;
 	tries = 0;
 	heard = !0;
+	resumeToken;
 	constructor(e, t, n) {
 		this.url = e, this.name = t, this.hooks = n, this.over = new Promise((e, t) => {
 			this.settle = {
@@ -7128,7 +7129,8 @@ var hf = class {
 				type: "knock",
 				version: 1,
 				token: e,
-				name: this.name
+				name: this.name,
+				resumeToken: this.resumeToken
 			}));
 		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), _f), this.heard = !0, this.beat(t, 2);
 	}
@@ -7143,7 +7145,7 @@ var hf = class {
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
