@@ -73,7 +73,7 @@ func isTemporary(err error) bool {
 func isBrief(err error) bool {
 	delay := retryAfter(err)
 	return delay > 0 && delay < briefDelay && !errors.Is(err, &wire.Error{Code: wire.RateLimited}) ||
-		websocket.CloseStatus(err) == websocket.StatusServiceRestart
+		websocket.CloseStatus(err) == websocket.StatusServiceRestart || websocket.CloseStatus(err) == wire.CloseMoved
 }
 
 // open connects and joins, through the lobby if Config.Knock allows. A client that loses its

@@ -13,9 +13,10 @@ import (
 
 // nodeCommands manage the nodes of a cluster.
 type nodeCommands struct {
-	List   nodeList   `cmd:"" default:"1" help:"List the nodes with their states and load."`
-	Drain  nodeDrain  `cmd:"" help:"Move all meetings of a node to other nodes without interrupting them, and show the progress."`
-	Remove nodeRemove `cmd:"" help:"Remove a node that is gone for good. All nodes refuse its certificate from then on."`
+	List    nodeList    `cmd:"" default:"1" help:"List the nodes with their states and load."`
+	Drain   nodeDrain   `cmd:"" help:"Move all meetings of a node to other nodes without interrupting them, and show the progress."`
+	Upgrade nodeUpgrade `cmd:"" help:"Replace the process of a node with the executable that is now at its path, without ending its meetings."`
+	Remove  nodeRemove  `cmd:"" help:"Remove a node that is gone for good. All nodes refuse its certificate from then on."`
 }
 
 type nodeList struct{}

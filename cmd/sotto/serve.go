@@ -2,17 +2,21 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"runtime/debug"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
 type serveCommand struct {
 	location
 	CPUProfile string `name:"cpu-profile" hidden:"" placeholder:"FILE" help:"File for CPU profiles; SIGUSR2 starts and stops profiling."`
+
+	process *upgrade.Process
 }
 
 // gcPercent is the default GOGC of the appliance. The media path does not allocate and most
@@ -27,7 +31,14 @@ func (c serveCommand) Run(env environment) error {
 	}
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	return c.serve(ctx, env)
+	err := upgrade.Main(ctx, func(ctx context.Context, process *upgrade.Process) error {
+		c.process = process
+		return c.serve(ctx, env)
+	})
+	if status, ok := errors.AsType[upgrade.ExitStatus](err); ok {
+		return failed{int(status)}
+	}
+	return err
 }
 
 func (c serveCommand) serve(ctx context.Context, env environment) error {
@@ -36,7 +47,7 @@ func (c serveCommand) serve(ctx context.Context, env environment) error {
 		return err
 	}
 	return appliance.Run(ctx, appliance.Options{
-		Config: cfg, DataDir: dir, Version: version, CPUProfile: c.CPUProfile, Stdout: env.out, Stderr: env.err,
+		Config: cfg, DataDir: dir, Version: version, CPUProfile: c.CPUProfile, Process: c.process, Stdout: env.out, Stderr: env.err,
 		Reload: func() (config.Config, error) {
 			cfg, _, err := c.load(env)
 			return cfg, err

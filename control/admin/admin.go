@@ -46,6 +46,8 @@ type Config struct {
 	Relay       Relay
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
+	// Upgrader upgrades nodes in place; nil finds no node.
+	Upgrader Upgrader
 	// Activity is what was done; nil is None.
 	Activity Activity
 	// Cluster and Membership serve /admin/v1/nodes and /admin/v1/cluster; without both, these respond with 404.
@@ -152,6 +154,7 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	api.UseMiddleware(witnessed(cfg.Witness))
 	operations{cfg: cfg, log: log}.register(api)
 	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
+	registerUpgrade(api, cfg.Upgrader)
 	problem.Describe(api.OpenAPI())
 	out, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {

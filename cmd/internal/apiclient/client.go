@@ -4,6 +4,7 @@ package apiclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -26,6 +27,9 @@ const requestTimeout = 30 * time.Second
 
 // Client calls the admin API of an appliance or the operator API of an identity service.
 type Client struct {
+	// Timeout limits one request; 0 selects 30 seconds.
+	Timeout time.Duration
+
 	base, token string
 	http        *http.Client
 }
@@ -64,7 +68,7 @@ func (c *Client) Get(path string, out any) error {
 // Do sends a request with an optional JSON body and returns the response body. A status of 400 or
 // above is an error.
 func (c *Client) Do(method, path string, body any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(c.Timeout, requestTimeout))
 	defer cancel()
 	var in io.Reader
 	if body != nil {

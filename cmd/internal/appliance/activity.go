@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
@@ -23,6 +24,8 @@ import (
 type activityLog struct {
 	*activity.Log
 	version string
+	// running is false in a process that has not yet taken over in an upgrade, or has handed over.
+	running *atomic.Bool
 }
 
 // Minimum intervals between entries for repeated events: refusals, and read-only admin requests,
@@ -32,19 +35,23 @@ const (
 	readInterval    = time.Hour
 )
 
-func newActivityLog(cfg config.Activity, db *store.Store, version string, log *slog.Logger, metrics *obs.Metrics) activityLog {
-	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), version}
+func newActivityLog(cfg config.Activity, db *store.Store, version string, successor bool, log *slog.Logger, metrics *obs.Metrics) activityLog {
+	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), version, new(atomic.Bool)}
 	if f, ok := log.Handler().(*activity.Failures); ok {
 		f.KeepIn(d.Log)
 	}
 	obs.Expose(metrics, "sotto_activity", func() (activity.Stats, error) { return d.Stats(), nil })
-	d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: version})
+	if d.running.Store(!successor); !successor {
+		d.Add(activity.Entry{Kind: activity.Admin, Event: "server.started", Object: version})
+	}
 	return d
 }
 
 // close records the shutdown and flushes pending entries.
 func (d activityLog) close() error {
-	d.Add(activity.Entry{Kind: activity.Admin, Event: "server.stopped", Object: d.version})
+	if d.running.Load() {
+		d.Add(activity.Entry{Kind: activity.Admin, Event: "server.stopped", Object: d.version})
+	}
 	return d.Log.Close()
 }
 

@@ -16,7 +16,7 @@ import (
 // Row AU2: a handler's panic is recorded as a failure, unless it is http.ErrAbortHandler.
 func TestPanicIsRecorded(t *testing.T) {
 	failures := activity.NewFailures(slog.DiscardHandler)
-	d := newActivityLog(config.Activity{}, storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain), "test", slog.New(failures), obs.NewMetrics("test"))
+	d := newActivityLog(config.Activity{}, storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain), "test", false, slog.New(failures), obs.NewMetrics("test"))
 	for _, p := range []any{http.ErrAbortHandler, "index out of range"} {
 		mux := http.NewServeMux()
 		mux.Handle("/api/", d.recordRefusals(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(p) }), slog.New(failures)))

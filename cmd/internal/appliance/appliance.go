@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
@@ -48,12 +49,17 @@ type Options struct {
 	Reload func() (config.Config, error)
 	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
 	CPUProfile string
+	// Process enables in-place upgrades; nil: they are refused.
+	Process *upgrade.Process
 	// Stdout receives the start-up banner, Stderr the log.
 	Stdout, Stderr io.Writer
 }
 
 // Run serves until the context ends or a component fails.
 func Run(ctx context.Context, opts Options) error {
+	if opts.Process == nil {
+		opts.Process = new(upgrade.Process)
+	}
 	for {
 		switch err := runOnce(ctx, opts); {
 		case errors.Is(err, errRestart) && ctx.Err() == nil:
@@ -76,25 +82,36 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	log = slog.New(activity.NewFailures(log.Handler()))
-	lock, err := supervisor.Lock(opts.DataDir)
+	lock, err := lockDataDir(opts)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, lock.Release()) }()
+	a := &appliance{opts: opts, cfg: opts.Config, dir: opts.DataDir, log: log, logs: logs, lock: lock, release: make(chan struct{})}
+	a.upgrader = &upgrader{appliance: a}
+	defer func() {
+		if a.upgrader.handedOver.Load() || opts.Process.Predecessor() != nil {
+			err = errors.Join(err, lock.Leave())
+		} else {
+			err = errors.Join(err, lock.Release())
+		}
+	}()
 	if kind := datadir.Detect(opts.DataDir); kind == datadir.KindKMS || kind == datadir.KindIdentity {
 		log.Warn("the data directory holds the files of a service, which the appliance does not use from there",
 			"service", kind, "expected", datadir.OfService(opts.DataDir, string(kind)))
 	}
 
-	a := &appliance{opts: opts, cfg: opts.Config, dir: opts.DataDir, log: log, logs: logs}
-	if err := a.start(ctx); err != nil {
+	ctx, a.upgrader.finish = context.WithCancel(ctx)
+	defer a.upgrader.finish()
+	a.upgrader.running.Lock()
+	if err = a.start(ctx); err == nil {
+		err = a.succeed(a.group.Context())
+	}
+	if err != nil {
 		return errors.Join(err, a.stop())
 	}
-	if err := lock.Announce(a.instance()); err != nil {
-		return errors.Join(err, a.stop())
-	}
-	a.printBanner()
+	a.upgrader.running.Unlock()
 	<-a.group.Context().Done()
+	a.upgrader.running.Lock()
 	return a.stop()
 }
 
@@ -105,6 +122,15 @@ type appliance struct {
 	dir  string
 	log  *slog.Logger
 	logs *obs.LogControl
+
+	lock     *supervisor.DirLock
+	metrics  *obs.Metrics
+	upgrader *upgrader
+
+	// exclusive runs what two processes must not run at once during an upgrade: the child services and
+	// the backups. It starts when release is closed.
+	exclusive *run.Group
+	release   chan struct{}
 
 	group    *run.Group
 	cert     *tlscert.Source // of the HTTPS port
@@ -124,7 +150,13 @@ type appliance struct {
 // start opens the components in dependency order. If it fails, stop closes those already open.
 func (a *appliance) start(ctx context.Context) error {
 	a.group = run.NewGroup(ctx)
+	a.exclusive = run.NewHeldGroup(a.group.Context(), a.release)
+	a.group.Go("services", func(context.Context) error {
+		<-a.exclusive.Context().Done()
+		return a.exclusive.Wait()
+	})
 	metrics := obs.NewMetrics(a.opts.Version)
+	a.metrics = metrics
 	if err := a.openCluster(metrics); err != nil {
 		return err
 	}
@@ -152,7 +184,7 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	limiter, timeouts := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log), new(httpserver.Timeouts)
 	httpserver.Expose(metrics, limiter, timeouts)
-	if a.port, err = listenHTTPS(a.cfg, a.cert, limiter); err != nil {
+	if a.port, err = listenHTTPS(&a.opts.Process.Sockets, a.cfg, a.cert, limiter); err != nil {
 		return err
 	}
 	obs.Expose(metrics, "sotto_port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
@@ -175,7 +207,7 @@ func (a *appliance) start(ctx context.Context) error {
 		return err
 	}
 	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, timeouts, a.log)
-	adminPort, err := net.Listen("tcp", a.cfg.Server.AdminListen)
+	adminPort, err := a.opts.Process.Sockets.Listen("admin", a.cfg.Server.AdminListen)
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
@@ -201,10 +233,9 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	a.group.Go("https", a.public.Serve)
 	a.group.Go("admin", a.admin.Serve)
+	a.group.Go("upgrade", a.upgrader.upgradeOnSignal())
 	if a.cluster != nil {
-		a.cluster.serve()
-		a.routing.start()
-		a.replicas.start()
+		a.cluster.links.Handle("POST "+upgradeLinkPath, a.upgrader)
 	}
 	return nil
 }
@@ -215,8 +246,8 @@ func (a *appliance) stopWith(err error) {
 }
 
 // listenHTTPS opens the TCP port that carries HTTPS, TURN and ICE-TCP.
-func listenHTTPS(cfg config.Config, cert *tlscert.Source, limiter *httpserver.Limiter) (*tcpmux.Mux, error) {
-	l, err := net.Listen("tcp", cfg.Server.Listen)
+func listenHTTPS(sockets *upgrade.Sockets, cfg config.Config, cert *tlscert.Source, limiter *httpserver.Limiter) (*tcpmux.Mux, error) {
+	l, err := sockets.Listen("https", cfg.Server.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
@@ -243,6 +274,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Witness:     a.meetings.activity.recordAdminRequest,
 		Cluster:     nodes,
 		Membership:  nodes,
+		Upgrader:    a.upgrader,
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
@@ -265,11 +297,11 @@ func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
 	if runsConnector(a.cfg.Recording) {
 		services = append(services, connectorService(a.cfg, a.dir))
 	}
-	if a.children, err = startServices(a.group, services, a.dir, a.opts.Stdout, a.log, metrics); err != nil {
+	if a.children, err = startServices(a.exclusive, services, a.dir, a.opts.Stdout, a.log, metrics); err != nil {
 		return err
 	}
 	schedule.Expose(metrics, "core", a.dir)
-	return schedule.Start(a.group, backups.Core(a.cfg, a.dir), a.opts.Version, a.log)
+	return schedule.Start(a.exclusive, backups.Core(a.cfg, a.dir), a.opts.Version, a.log)
 }
 
 func (a *appliance) ready() error {
@@ -290,7 +322,7 @@ func (a *appliance) stop() error {
 	// Exit with an error if shutdown hangs. A second signal also ends the process.
 	limit := time.AfterFunc(shutdownTimeout, func() {
 		a.log.Error("shutdown timed out", "running", a.group.Running())
-		os.Exit(1)
+		a.opts.Process.Abort()
 	})
 	defer limit.Stop()
 

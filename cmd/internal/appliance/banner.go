@@ -46,6 +46,11 @@ func (a *appliance) printBanner() {
 	}
 	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
 	fmt.Fprint(a.opts.Stdout, b.String())
+	a.logServing()
+}
+
+func (a *appliance) logServing() {
+	in := a.instance()
 	a.log.Info("serving", "version", a.opts.Version, "url", in.URL, "admin", in.Admin, "media", in.Media)
 }
 

@@ -64,7 +64,7 @@ func (a *appliance) openCluster(metrics *obs.Metrics) error {
 	if err != nil {
 		return err
 	}
-	if c.sockets, err = listenCluster(cfg.Listen); err != nil {
+	if c.sockets, err = openClusterSockets(&a.opts.Process.Sockets, cfg.Listen); err != nil {
 		return err
 	}
 	addr, err := advertisedAddress(cfg, c.sockets.port(), c.peerAddresses())

@@ -36,6 +36,7 @@ func (a *appliance) startWitness(metrics *obs.Metrics) error {
 	nodes := &clusterAdmin{a: a}
 	handler := admin.New(admin.Config{
 		Authorized: adminToken.Matches, Ready: a.ready, Metrics: metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.replicas.drains,
+		Upgrader: witnessUpgrader{},
 	}, a.log)
 	limiter := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log)
 	a.admin = httpserver.OnListener(limiter.Wrap(adminPort), adminCert, handler, new(httpserver.Timeouts), a.log)

@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
-	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/control/config"
@@ -23,6 +23,7 @@ type engine struct {
 	offload.Selection
 	offloader turn.Offloader
 	filter    *relay.Guard // nil: every packet reaches the server
+	media     *mediaFilter // nil: the media port is not filtered
 }
 
 // openEngine opens the configured engine. An engine that is requested by name must be available;
@@ -47,6 +48,22 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 		e.offloader = e.Engine
 	}
 	return e, nil
+}
+
+// checkEngine reports whether an engine that is requested by name can be loaded. It attaches nothing.
+func checkEngine(cfg config.TURN) error {
+	if cfg.Engine == config.EngineAuto || cfg.Engine == config.EngineOff || cfg.Engine == config.EngineBatch {
+		return nil
+	}
+	load := relay.NewTCX
+	if cfg.Engine == config.EngineXDP {
+		load = relay.NewXDP
+	}
+	kernel, err := load(1)
+	if err != nil {
+		return fmt.Errorf("turn.engine: %w", err)
+	}
+	return kernel.Close()
 }
 
 // listenPeers returns the function that opens relayed addresses, or nil for the server's default.
@@ -108,7 +125,8 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu
 	media := uint16(0)
 	if node != nil {
 		media = node.LocalAddr().Port()
-		node.Guard(&mediaFilter{filter: g, port: netip.AddrPortFrom(netip.Addr{}, media), log: log}) // before filtering starts
+		e.media = &mediaFilter{filter: g, port: netip.AddrPortFrom(netip.Addr{}, media), log: log}
+		node.Guard(e.media) // before filtering starts
 	}
 	if err := g.Watch(ports, media); err != nil {
 		return errors.Join(err, g.Close())
@@ -117,23 +135,39 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu
 	return nil
 }
 
+// suspendMediaFilter lets every packet reach the media port.
+func (e *engine) suspendMediaFilter() {
+	if e.filter != nil && e.media != nil {
+		if err := e.filter.OpenMedia(); err != nil {
+			e.media.log.Warn("suspending the packet filter failed", "err", err)
+		}
+	}
+}
+
+// resumeMediaFilter undoes suspendMediaFilter.
+func (e *engine) resumeMediaFilter() {
+	if e.filter != nil && e.media != nil && !e.media.disabled.Load() {
+		if err := e.filter.Watch(nil, e.media.port.Port()); err != nil {
+			e.media.log.Warn("packet filter disabled on the media port", "err", err)
+		}
+	}
+}
+
 // mediaFilter tells the packet filter which addresses belong to media sessions.
 type mediaFilter struct {
-	filter  *relay.Guard
-	port    netip.AddrPort // the media port on any address
-	log     *slog.Logger
-	disable sync.Once
+	filter   *relay.Guard
+	port     netip.AddrPort // the media port on any address
+	log      *slog.Logger
+	disabled atomic.Bool
 }
 
 // Admit implements sfu.Guard. If an address cannot be added, filtering of the media port is disabled
 // so that no participant loses packets.
 func (d *mediaFilter) Admit(client netip.AddrPort) {
-	if err := d.filter.Admit(client, d.port); err != nil {
-		d.disable.Do(func() {
-			if opened := d.filter.OpenMedia(); !errors.Is(opened, net.ErrClosed) {
-				d.log.Warn("packet filter disabled on the media port", "err", errors.Join(err, opened))
-			}
-		})
+	if err := d.filter.Admit(client, d.port); err != nil && !d.disabled.Swap(true) {
+		if opened := d.filter.OpenMedia(); !errors.Is(opened, net.ErrClosed) {
+			d.log.Warn("packet filter disabled on the media port", "err", errors.Join(err, opened))
+		}
 	}
 }
 

@@ -43,6 +43,7 @@ const reconnectDelay = time.Second
 type meetings struct {
 	node       *sfu.Node
 	cascade    *cascade.Media // nil on a single node
+	sockets    []*udp.Socket  // of the node
 	relay      *turnServer
 	keys       *relay.Relay  // nil: no KMS
 	identity   *identityLink // nil: no identity service
@@ -68,7 +69,7 @@ type meetings struct {
 // single node.
 func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port *tcpmux.Mux, routes *routing, log *slog.Logger, metrics *obs.Metrics) (_ *meetings, err error) {
 	cfg, dir := opts.Config, opts.DataDir
-	m := &meetings{}
+	m, successor := &meetings{}, opts.Process.Predecessor() != nil
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, m.close())
@@ -90,12 +91,12 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	if m.store, err = store.Open(ctx, database); err != nil {
 		return nil, err
 	}
-	m.activity = newActivityLog(cfg.Activity, m.store, opts.Version, log, metrics)
+	m.activity = newActivityLog(cfg.Activity, m.store, opts.Version, successor, log, metrics)
 	roomIDs := id.NewRooms(seed.Derive("rooms").Key())
 	m.rooms = signaling.NewRooms(roomIDs, m.store)
 	m.database = store.NewMonitor(m.store)
 	m.rooms.SetEnvironment(signaling.RoomEnvironment{Monitor: m.database, HasMeeting: m.Running})
-	m.relay = &turnServer{cfg: cfg.TURN, log: log, clustered: routes != nil}
+	m.relay = &turnServer{cfg: cfg.TURN, log: log, sockets: &opts.Process.Sockets, clustered: routes != nil}
 	if err := m.relay.loadCredentials(seed); err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 			signals.Connector = newConnector(m, cfg, dir)
 		}
 	}
-	if m.webhooks, err = newWebhooks(cfg.Webhooks, dir, log, metrics); err != nil {
+	if m.webhooks, err = newWebhooks(cfg.Webhooks, dir, successor, log, metrics); err != nil {
 		return nil, fmt.Errorf("webhooks: %w", err)
 	}
 	signals.Witness = m.activity
@@ -158,7 +159,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		streamPort = publicHTTPSPort(cfg, port)
 	}
 	m.steering.sessions = cfg.Media.MaxSessions
-	if m.node, err = sfu.NewNode(sfu.Config{
+	if err = m.openMediaNode(opts.Process, sfu.Config{
 		Listen:        netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(cfg.Media.Port)),
 		Public:        public,
 		Secret:        secret,
@@ -219,11 +220,14 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	m.handler = mux
 
 	if cfg.TURN.Enabled {
-		if err := m.relay.open(cfg, cert, port, m.node, metrics); err != nil {
+		if successor { // the predecessor still has the UDP ports and the kernel hooks
+			err = checkEngine(cfg.TURN)
+		} else {
+			err = m.startTURN(ctx, cfg, cert, port, metrics)
+		}
+		if err != nil {
 			return nil, err
 		}
-		m.watching = run.NewGroup(context.WithoutCancel(ctx))
-		m.watching.Go("turn refusals", m.activity.recordTURNRefusals(m.relay.server.Stats))
 	}
 	obs.Expose(metrics, "sotto_signaling", func() (signaling.Stats, error) { return m.service.Stats(), nil })
 	obs.Expose(metrics, "sotto_store", func() (store.Stats, error) { return m.store.Stats(), nil })
@@ -235,6 +239,15 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	exposeQualityScores(metrics, m.node)
 	m.exposeDatabase(metrics)
 	return m, nil
+}
+
+func (m *meetings) startTURN(ctx context.Context, cfg config.Config, cert *tlscert.Source, port *tcpmux.Mux, metrics *obs.Metrics) error {
+	if err := m.relay.open(cfg, cert, port, m.node, metrics); err != nil {
+		return err
+	}
+	m.watching = run.NewGroup(context.WithoutCancel(ctx))
+	m.watching.Go("turn refusals", m.activity.recordTURNRefusals(m.relay.server.Stats))
+	return nil
 }
 
 // serveICETCP accepts media over TCP.

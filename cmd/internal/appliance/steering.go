@@ -1,8 +1,12 @@
 package appliance
 
 import (
+	"context"
 	"errors"
 	"os"
+	"sync"
+	"syscall"
+	"time"
 
 	"github.com/sotto-edge/sotto/bpf"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -23,19 +27,72 @@ type steering struct {
 	name     string // empty: there is only one shard
 	fallback error  // why eBPF is not used
 	program  *bpf.Steering
+	group    []*udp.Socket
+
+	mu        sync.Mutex
+	target    sfu.Steering
+	rows      []udp.Steered // the latest
+	suspended bool          // another process that shares the sockets steers them
 }
 
-// open installs steering on the SFU's SO_REUSEPORT group.
+// The kernel frees a predecessor's socket map some milliseconds after its program is replaced, and a
+// socket can be in only one such map.
+const (
+	socketMapRetryInterval = 20 * time.Millisecond
+	socketMapTimeout       = 3 * time.Second
+)
+
+// open installs steering on the SFU's SO_REUSEPORT group, unless it is suspended.
 func (s *steering) open(group []*udp.Socket) sfu.Steering {
-	if s.program, s.fallback = bpf.NewSteering(group, addressesPerSession*s.sessions); s.fallback != nil {
+	if s.group = group; !s.suspended {
+		s.install()
+	}
+	return s
+}
+
+func (s *steering) install() {
+	if s.program, s.fallback = bpf.NewSteering(s.group, addressesPerSession*s.sessions); s.fallback != nil {
 		if errors.Is(s.fallback, os.ErrPermission) {
 			s.fallback = errors.New("this process is not permitted to use eBPF")
 		}
-		s.name = steeredByFilter
-		return group[0]
+		s.name, s.target = steeredByFilter, s.group[0]
+		return
 	}
-	s.name = steeredByProgram
-	return s.program
+	s.name, s.target = steeredByProgram, s.program
+}
+
+// reinstall replaces the steering of a predecessor that has closed its own.
+func (s *steering) reinstall(ctx context.Context) {
+	if s.group == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, socketMapTimeout)
+	defer cancel()
+	s.mu.Lock()
+	_, _ = s.group[0].Steer(s.rows) // steering only saves work
+	s.mu.Unlock()
+	for s.install(); errors.Is(s.fallback, syscall.EBUSY) && ctx.Err() == nil; s.install() {
+		<-time.After(socketMapRetryInterval)
+	}
+	s.setSuspended(false)
+}
+
+func (s *steering) setSuspended(suspended bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.suspended = suspended; !suspended && s.target != nil {
+		_, _ = s.target.Steer(s.rows) // the SFU reports the failure of its next update
+	}
+}
+
+// Steer implements sfu.Steering.
+func (s *steering) Steer(rows []udp.Steered) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.rows = rows; s.suspended {
+		return 0, nil
+	}
+	return s.target.Steer(rows)
 }
 
 func (s *steering) expose(metrics *obs.Metrics) {
@@ -45,7 +102,7 @@ func (s *steering) expose(metrics *obs.Metrics) {
 	}
 }
 
-// close must be called after the SFU has closed.
+// close must be called after the SFU has closed, or while steering is suspended.
 func (s *steering) close() error {
 	if s.program == nil {
 		return nil

@@ -11,11 +11,13 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -43,6 +45,9 @@ type turnServer struct {
 	allocated func()
 	server    *turn.Server // nil: TURN is disabled
 	urls      []string
+	ports     turnPorts
+	sockets   *upgrade.Sockets
+	closing   sync.Once
 	clustered bool
 	nodeURLs  []string // by address, because in a cluster the host name may lead to any node
 	peers     clusterPeers
@@ -160,7 +165,8 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 	if last := tc.Listeners[len(tc.Listeners)-1]; last.Transport != turn.TCP {
 		secure = last.Addr().(*net.UDPAddr).AddrPort().Port()
 	}
-	r.urls = turnURLs(cfg, tc, turnPorts{plain: plain, secure: secure, https: publicHTTPSPort(cfg, port)})
+	r.ports = turnPorts{plain: plain, secure: secure, https: publicHTTPSPort(cfg, port)}
+	r.urls = turnURLs(cfg, tc, r.ports)
 	r.nodeURLs = turnURLs(config.Config{}, tc, turnPorts{plain: plain})
 	if r.cfg.SharedPorts {
 		tc.Sockets = append(tc.Sockets, r.engine.share(node.RelayPort()))
@@ -272,7 +278,13 @@ func (r *turnServer) For(_ context.Context, p signaling.Principal) ([]wire.ICESe
 	return []wire.ICEServer{{URLs: r.urls, Username: c.Username, Credential: c.Password}}, nil
 }
 
-func (r *turnServer) close() error {
+// close may be called more than once.
+func (r *turnServer) close() (err error) {
+	r.closing.Do(func() { err = r.closeParts() })
+	return err
+}
+
+func (r *turnServer) closeParts() error {
 	var errs []error
 	if r.server != nil {
 		errs = append(errs, r.server.Close())

@@ -35,7 +35,7 @@ func (r *turnServer) listen(local []netip.Prefix, cert *tlscert.Source) (turnLis
 	if err != nil || r.cfg.TLSListen == "" {
 		return plain, err
 	}
-	secure, err := listenOnAll(r.cfg.TLSListen, local, func(at netip.AddrPort, d *turnListeners) (uint16, error) { return openSecure(at, d, cert) })
+	secure, err := listenOnAll(r.cfg.TLSListen, local, func(at netip.AddrPort, d *turnListeners) (uint16, error) { return r.openSecure(at, d, cert) })
 	if err != nil {
 		plain.close()
 		return turnListeners{}, err
@@ -78,7 +78,7 @@ func (r *turnServer) openPlain(at netip.AddrPort, d *turnListeners) (uint16, err
 		return 0, err
 	}
 	d.sockets = append(d.sockets, s)
-	l, err := net.Listen("tcp", s.LocalAddr().String())
+	l, err := r.sockets.Listen("", s.LocalAddr().String())
 	if err != nil {
 		return 0, err
 	}
@@ -87,8 +87,8 @@ func (r *turnServer) openPlain(at netip.AddrPort, d *turnListeners) (uint16, err
 }
 
 // openSecure opens a port for TLS and DTLS.
-func openSecure(at netip.AddrPort, d *turnListeners, cert *tlscert.Source) (uint16, error) {
-	l, err := net.Listen("tcp", at.String())
+func (r *turnServer) openSecure(at netip.AddrPort, d *turnListeners, cert *tlscert.Source) (uint16, error) {
+	l, err := r.sockets.Listen("", at.String())
 	if err != nil {
 		return 0, err
 	}

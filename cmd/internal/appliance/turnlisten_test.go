@@ -4,12 +4,14 @@ import (
 	"net"
 	"net/netip"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
 )
 
 // An ephemeral UDP port may be in use for TCP; another port then serves both. The test forces that
 // twice, and a concurrent test may cause it again.
 func TestAnyPortIsFreeForTCPToo(t *testing.T) {
-	var r turnServer
+	r := turnServer{sockets: new(upgrade.Sockets)}
 	tries := 0
 	d, err := listenOnAll("127.0.0.1:0", nil, func(at netip.AddrPort, d *turnListeners) (uint16, error) {
 		if tries++; tries < 3 {

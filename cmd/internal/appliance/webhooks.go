@@ -14,7 +14,7 @@ import (
 
 // newWebhooks returns the webhook sender, or nil if no URL is configured. The signing secret is
 // kept in a file, from which the operator copies it to the receivers.
-func newWebhooks(cfg config.Webhooks, dir string, log *slog.Logger, metrics *obs.Metrics) (*webhook.Sender, error) {
+func newWebhooks(cfg config.Webhooks, dir string, successor bool, log *slog.Logger, metrics *obs.Metrics) (*webhook.Sender, error) {
 	if len(cfg.URLs) == 0 {
 		return nil, nil
 	}
@@ -30,9 +30,12 @@ func newWebhooks(cfg config.Webhooks, dir string, log *slog.Logger, metrics *obs
 	if err != nil {
 		return nil, err
 	}
-	// A crash ends all meetings without an event; receivers learn of it from the next start.
-	if err := s.Send("server.started", time.Now(), struct{}{}); err != nil {
-		return nil, err
+	// A crash ends all meetings without an event; receivers learn of it from the next start. An upgrade
+	// ends none.
+	if !successor {
+		if err := s.Send("server.started", time.Now(), struct{}{}); err != nil {
+			return nil, err
+		}
 	}
 	obs.Expose(metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	return s, nil

@@ -41,7 +41,10 @@ type Process struct {
 	// The two ends of the supervisor's socket. Only the original process has supervisorEnd, and only
 	// from its first attempt to upgrade.
 	serverEnd, supervisorEnd *net.UnixConn
-	successorPID             int // set by HandOver
+
+	successorPID atomic.Int64    // set by HandOver
+	lateSignals  chan os.Signal  // received since then
+	signalled    context.Context // ends on SIGINT or SIGTERM
 }
 
 // ExitStatus is the error that Main returns if a successor has ended with this non-zero status.
@@ -55,7 +58,7 @@ func Main(ctx context.Context, serve func(context.Context, *Process) error) erro
 	if text := takeVariable(supervisorVariable); text != "" {
 		return resumeSupervisor(ctx, text)
 	}
-	p := &Process{executable: findExecutable()}
+	p := &Process{executable: findExecutable(), signalled: ctx, lateSignals: make(chan os.Signal, 8)}
 	serving, stop := context.WithCancel(ctx)
 	defer stop()
 	if text := takeVariable(predecessorVariable); text != "" {
@@ -71,14 +74,25 @@ func Main(ctx context.Context, serve func(context.Context, *Process) error) erro
 	if predecessor := p.Predecessor(); predecessor != nil && err != nil {
 		_ = predecessor.channel.send(message{Kind: kindError, Text: err.Error()}, nil) // it may have given up
 	}
-	if p.successorPID == 0 || p.supervisorEnd == nil {
+	if !p.mustSupervise() {
 		return err
 	}
 	if err != nil { // the successor serves, whatever went wrong here
 		fmt.Fprintf(os.Stderr, "sotto: stop the replaced server: %v\n", err)
 	}
-	return becomeSupervisor(ctx, p.supervisorEnd, p.successorPID)
+	return p.becomeSupervisor()
 }
+
+// Abort ends a server that fails to stop. The process exits with status 1, unless it must supervise
+// a successor.
+func (p *Process) Abort() {
+	if p.mustSupervise() && p.becomeSupervisor() == nil {
+		os.Exit(0)
+	}
+	os.Exit(1)
+}
+
+func (p *Process) mustSupervise() bool { return p.successorPID.Load() != 0 && p.supervisorEnd != nil }
 
 // Predecessor returns the process that this one is replacing, or nil if there is none or the
 // hand-over is complete.

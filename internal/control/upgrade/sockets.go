@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"os"
@@ -20,11 +21,12 @@ type Sockets struct {
 	resumed   chan struct{} // nil unless paused
 }
 
-// Listen returns the predecessor's listener of that name, or else listens at the address.
+// Listen returns the predecessor's listener of that name, or else listens at the address. An empty
+// name stands for the address, with the port that the kernel chose.
 func (s *Sockets) Listen(name, address string) (net.Listener, error) {
 	var opened net.Listener
 	var err error
-	if files := s.Take(name); len(files) > 0 {
+	if files := s.Take(cmp.Or(name, address)); len(files) > 0 {
 		opened, err = net.FileListener(files[0])
 		_ = files[0].Close() // the listener has its own descriptor
 	} else {
@@ -37,7 +39,7 @@ func (s *Sockets) Listen(name, address string) (net.Listener, error) {
 	if !ok {
 		return nil, errors.Join(errors.New("the inherited listener is not a TCP socket"), opened.Close())
 	}
-	l := &listener{TCPListener: tcp, name: name, sockets: s, closed: make(chan struct{})}
+	l := &listener{TCPListener: tcp, name: cmp.Or(name, tcp.Addr().String()), sockets: s, closed: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.listeners == nil {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -39,6 +41,8 @@ const exitGrace = time.Second
 type Inheritance struct {
 	// Descriptors are passed in order, and the successor gets them from Sockets.Take.
 	Descriptors map[string][]int
+	// Conns are passed in the same way.
+	Conns map[string]syscall.Conn
 	// Settings become Predecessor.Settings.
 	Settings map[string]string
 }
@@ -110,6 +114,11 @@ func (p *Process) sendInheritance(c *channel, in Inheritance) error {
 	if err := p.Sockets.sendListeners(c); err != nil {
 		return err
 	}
+	for name, conn := range in.Conns {
+		if err := withDescriptor(conn, func(fd int) error { return sendFile(c, name, fd) }); err != nil {
+			return err
+		}
+	}
 	for name, fds := range in.Descriptors {
 		for _, fd := range fds {
 			if err := sendFile(c, name, fd); err != nil {
@@ -122,7 +131,8 @@ func (p *Process) sendInheritance(c *channel, in Inheritance) error {
 
 // HandOver makes the successor the process that the supervisor watches.
 func (p *Process) HandOver(s *Successor) error {
-	p.successorPID = s.PID()
+	signal.Notify(p.lateSignals, forwardedSignals...)
+	p.successorPID.Store(int64(s.PID()))
 	if _, err := p.serverEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(s.PID()))); err != nil {
 		return fmt.Errorf("notify the supervisor: %w", err)
 	}

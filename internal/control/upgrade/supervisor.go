@@ -28,8 +28,12 @@ var forwardedSignals = []os.Signal{syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGU
 
 // becomeSupervisor executes this program again, which keeps the process ID and the children, and
 // discards the memory of the server with its keys.
-func becomeSupervisor(ctx context.Context, socket *net.UnixConn, pid int) error {
+func (p *Process) becomeSupervisor() error {
+	ctx, socket, pid := p.signalled, p.supervisorEnd, int(p.successorPID.Load())
 	signal.Ignore(forwardedSignals...) // until the new image handles them
+	for len(p.lateSignals) > 0 {
+		_ = unix.Kill(pid, (<-p.lateSignals).(syscall.Signal)) // fails only if the server is gone
+	}
 	if ctx.Err() != nil {
 		_ = socket.CloseWrite() // fails only if the server is gone
 	}

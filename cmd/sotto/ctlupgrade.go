@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/admin"
+)
+
+// upgradeTimeout exceeds the sum of the server's own timeouts.
+const upgradeTimeout = 3 * time.Minute
+
+type nodeUpgrade struct {
+	Name  string `arg:"" optional:"" default:"self" help:"Name of the node (default: the one that receives the request)."`
+	Force bool   `help:"Upgrade even if that seals the KMS or ends meetings that cannot be handed over."`
+}
+
+// Run upgrades a node and prints the result.
+func (u nodeUpgrade) Run(c *ctlCommand, env environment) error {
+	client, err := c.adminClient(env)
+	if err != nil {
+		return err
+	}
+	client.Timeout = upgradeTimeout
+	var result admin.NodeUpgrade
+	path := fmt.Sprintf("/admin/v1/nodes/%s/upgrade?force=%t", url.PathEscape(u.Name), u.Force)
+	return c.request(env, client, http.MethodPost, path, nil, &result, func(w io.Writer) {
+		fmt.Fprintf(w, "Upgraded %s from %s to %s (process %d).\n", result.Node, result.PreviousVersion, result.Version, result.PID)
+		fmt.Fprintf(w, "Meetings: %d, sessions: %d, media paused for %.0f ms.\n", result.Meetings, result.Sessions, result.PauseSeconds*1000)
+		for _, warning := range result.Warnings {
+			fmt.Fprintf(w, "Warning: %s\n", warning)
+		}
+	})
+}
