@@ -187,8 +187,9 @@ func (c *cluster) serve() {
 	c.serving.Go("cluster joins", func(ctx context.Context) error { return c.joins.Serve(ctx, joins) })
 	c.serving.Go("cluster events", c.recordEvents)
 	c.serving.Go("node certificate", c.renewPeriodically)
+	runGossip := c.members.Start()
 	c.serving.Go("gossip", func(ctx context.Context) error {
-		if err := c.members.Run(ctx); err != nil && !c.leaving.Load() {
+		if err := runGossip(ctx); err != nil && !c.leaving.Load() {
 			c.fail(explainMembershipError(err))
 		}
 		return nil

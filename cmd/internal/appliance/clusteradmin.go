@@ -223,6 +223,9 @@ func (ca *clusterAdmin) LeaveCluster(ctx context.Context, force bool) (change ad
 	if n := ca.countMeetings(); n > 0 && !force {
 		return change, refuseClusterChange(fmt.Errorf("node %s has %d meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.identity.Name(), n))
 	}
+	if m := ca.a.meetings; m != nil && m.cascade.EdgeEndpoints() > 0 && !force {
+		return change, refuseClusterChange(fmt.Errorf("node %s serves participants of cascaded meetings: run `sotto ctl node drain %[1]s` first, or use -force", c.identity.Name()))
+	}
 	next := errLeftCluster
 	if len(c.members.List()) == 1 && !ca.a.cfg.Cluster.WitnessOnly {
 		next = errRestart

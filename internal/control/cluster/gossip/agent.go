@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -29,9 +30,10 @@ const (
 
 // agent is one run of memberlist, with the tasks that keep it connected.
 type agent struct {
-	m    *Members
-	wg   sync.WaitGroup
-	stop chan error // a reason for which this node must stop
+	m         *Members
+	wg        sync.WaitGroup
+	exchanges net.Listener
+	stop      chan error // a reason for which this node must stop
 
 	listMu sync.Mutex // serializes announcements and shutdown
 	list   *memberlist.Memberlist
@@ -66,15 +68,15 @@ func startAgent(m *Members) (*agent, error) {
 	if a.list, err = memberlist.Create(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), t.Shutdown())
 	}
+	a.exchanges = m.cfg.Links.Listen(exchangeProtocol)
 	return a, nil
 }
 
 func (a *agent) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
-	exchanges := a.m.cfg.Links.Listen(exchangeProtocol)
 	defer func() {
 		cancel()
-		exchanges.Close()
+		a.exchanges.Close()
 		a.listMu.Lock()
 		a.ended = true
 		a.list.Shutdown()
@@ -83,7 +85,7 @@ func (a *agent) run(ctx context.Context) error {
 	}()
 	a.wg.Go(func() {
 		for {
-			c, err := exchanges.Accept()
+			c, err := a.exchanges.Accept()
 			if err != nil {
 				return
 			}

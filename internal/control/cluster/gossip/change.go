@@ -82,7 +82,7 @@ func withRemoved(name node.ID) func(roster.State) (roster.State, error) {
 	}
 }
 
-// Resign asks a peer to remove this node, which also works without Run. It fails if there are other
+// Resign asks a peer to remove this node, which also works without Start. It fails if there are other
 // members and none of them can be reached.
 func (m *Members) Resign(ctx context.Context) error {
 	var errs []error

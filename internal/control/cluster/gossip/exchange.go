@@ -157,7 +157,7 @@ func forEachPeer[T any](m *Members, f func(peer node.Info) T) []T {
 }
 
 // CheckPeers asks the remembered peers whether this node may start, and fills the list with those
-// that answer. Peers that are down are no obstacle. Call it before Run.
+// that answer. Peers that are down are no obstacle. Call it before Start.
 func (m *Members) CheckPeers(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startupTimeout)
 	defer cancel()

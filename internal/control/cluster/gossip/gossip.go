@@ -1,7 +1,7 @@
 // Package gossip tracks which nodes of a cluster are running, and their load, with
 // hashicorp/memberlist. It also replicates the roster, over the links.
 //
-// Start with [New], [Members.CheckPeers] and [Members.Run]. Datagrams are encrypted with a key that
+// Start with [New], [Members.CheckPeers] and [Members.Start]. Datagrams are encrypted with a key that
 // all members share, so what they carry is only a hint. Admissions, removals and keys travel over
 // mutual TLS, which also lets a node that missed a key rotation catch up.
 package gossip
@@ -27,7 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/roster"
 )
 
-// Errors with which Run and CheckPeers end this node's membership.
+// Errors with which gossip and CheckPeers end this node's membership.
 var (
 	ErrRemoved   = errors.New("this node was removed from the cluster")
 	ErrDuplicate = errors.New("another running node has this node's name and certificate")
@@ -41,7 +41,7 @@ type Config struct {
 	Roster   *roster.File
 	// Links must resolve names with [Members.Resolve] and refuse the roster's removed keys.
 	Links *link.Endpoint
-	// Socket is the UDP port at Self.Link. The caller closes it after Run has returned.
+	// Socket is the UDP port at Self.Link. The caller closes it after gossip has ended.
 	Socket *net.UDPConn
 	// Load measures this node's load; it is called once per second. Nil: no load.
 	Load func() node.Load
@@ -145,17 +145,21 @@ func (m *Members) SetMedia(addrs []netip.AddrPort) {
 	m.updateSelf(func(self *process) { self.Media = slices.Clone(addrs) })
 }
 
-// Run gossips until the context ends, and may then be called again. It returns [ErrRemoved] or
-// [ErrDuplicate] if this node must stop. Without a call of [Members.AnnounceShutdown], the other
-// nodes see a failure, unless a successor process takes over.
-func (m *Members) Run(ctx context.Context) error {
+// Start registers the link protocols of gossip, so call it before the links are served. The caller
+// must then call run, which gossips until its context ends, and may call Start again afterwards.
+//
+// run returns [ErrRemoved] or [ErrDuplicate] if this node must stop. Without a call of
+// [Members.AnnounceShutdown], the other nodes see a failure, unless a successor process takes over.
+func (m *Members) Start() (run func(context.Context) error) {
 	a, err := startAgent(m)
 	if err != nil {
-		return err
+		return func(context.Context) error { return err }
 	}
 	m.agent.Store(a)
-	defer m.agent.Store(nil)
-	return a.run(ctx)
+	return func(ctx context.Context) error {
+		defer m.agent.Store(nil)
+		return a.run(ctx)
+	}
 }
 
 // AnnounceShutdown tells the other nodes that this one is stopping on purpose. It returns when they

@@ -27,9 +27,10 @@ import (
 // testNode is a process of a node whose state is in dir.
 type testNode struct {
 	*Members
-	dir  string
-	kill func()
-	done chan error // of Run
+	dir   string
+	kill  func()
+	pause func()     // leaves the sockets open
+	done  chan error // of gossip
 }
 
 func must[T any](v T, err error) T {
@@ -73,15 +74,19 @@ func openNode(t *testing.T, dir string, adjust ...func(*Config)) *testNode {
 func (n *testNode) start(t *testing.T) *testNode {
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
+	run := n.Start()
 	wg.Go(func() { n.cfg.Links.Serve(ctx) })
-	wg.Go(func() { n.done <- n.Run(ctx) })
+	wg.Go(func() { n.done <- run(ctx) })
+	n.pause = func() {
+		cancel()
+		wg.Wait()
+	}
 	n.kill = func() {
 		cancel()
 		n.cfg.Links.Close()
 		wg.Wait()
 	}
 	t.Cleanup(n.kill)
-	waitFor(t, "gossip to start", func() bool { return n.agent.Load() != nil || len(n.done) > 0 })
 	return n
 }
 
@@ -174,6 +179,16 @@ func TestNodeMissesKeyRotationAndReturnsAtNewAddress(t *testing.T) {
 			t.Errorf("node %s has the wrong keys", n.Self().ID)
 		}
 	}
+}
+
+// A failed in-place upgrade pauses and resumes gossip in one process.
+func TestResumeAfterPause(t *testing.T) {
+	a, b, c := startCluster(t)
+	c.pause()
+	must(0, <-c.done)
+	waitForView(t, "a=alive b=alive c=failed", a, b)
+	b.kill()
+	waitForView(t, "a=alive b=failed c=alive", a, c.start(t))
 }
 
 func TestRemovedNodeIsRefusedByAll(t *testing.T) {
