@@ -157,6 +157,9 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	streamPort := uint16(0)
 	if cfg.Media.TCP {
 		streamPort = publicHTTPSPort(cfg, port)
+		if routes != nil { // candidates lead to this node, and server.url to the load balancer
+			streamPort = port.Addr().(*net.TCPAddr).AddrPort().Port()
+		}
 	}
 	m.steering.sessions = cfg.Media.MaxSessions
 	if err = m.openMediaNode(opts.Process, sfu.Config{
