@@ -215,6 +215,13 @@ func (p *Peer) Restore(s PeerState, skip uint16) bool {
 	if s.Estimate != 0 {
 		p.out.est = bwe.New(bwe.Config{Start: max(s.Estimate/100*restoredPercent, min(s.Estimate, startRate))})
 	}
+	for _, t := range p.tracks {
+		for _, l := range t.layers {
+			if skip != 0 && l.nack != nil && l.reception.Started {
+				l.nack.LimitNextGap(takeoverRepair)
+			}
+		}
+	}
 	for _, in := range s.Inbound {
 		at := slices.IndexFunc(p.tracks, func(t *Track) bool { return t.up.mid == in.MID })
 		var l *Layer

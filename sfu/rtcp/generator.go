@@ -32,6 +32,7 @@ type NACKGenerator struct {
 	highest int64
 	next    int64 // deadline, valid if n > 0
 	n       int
+	limit   int64                       // of the next gap; 0: none
 	missing [nackCapacity]missingPacket // the first n, in ascending order
 }
 
@@ -61,6 +62,9 @@ func (g *NACKGenerator) Received(ext, now int64) {
 	}
 	from := g.highest + 1
 	g.highest = ext
+	if g.limit > 0 {
+		from, g.limit = max(from, ext-g.limit), 0
+	}
 	if low := ext - nackCapacity; from < low {
 		g.GaveUp += uint64(low - from)
 		from = low
@@ -116,10 +120,14 @@ func (g *NACKGenerator) Next() int64 {
 	return g.next
 }
 
+// LimitNextGap forgets all gaps, and of the one before the next new packet requests only the last n
+// packets. The others are not counted.
+func (g *NACKGenerator) LimitNextGap(n int) { g.n, g.limit = 0, int64(n) }
+
 // Reset forgets all gaps without counting them, as when the stream goes on from a key frame, is paused or starts anew. The
 // next packet received is taken as the first.
 func (g *NACKGenerator) Reset() {
-	g.started, g.n = false, 0
+	g.started, g.n, g.limit = false, 0, 0
 }
 
 func retryAfter(rtt int64, tries uint8) int64 {
