@@ -1,6 +1,17 @@
 package sfu
 
-import "github.com/sotto-edge/sotto/internal/pktbuf"
+import (
+	"encoding/binary"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/pktbuf"
+	"github.com/sotto-edge/sotto/internal/plain"
+	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/perc/srtp"
+	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
+)
 
 // Hear gives the conference of e the level of one of its packets, as a shard's notice does; what packets carry is shown in
 // sfu/forward.
@@ -30,4 +41,48 @@ func Peak(n *Node, buffers int) (soon, later bool) {
 		later = s.spare
 	})
 	return soon, later
+}
+
+// Decode parses and validates a Handover.
+func Decode(b []byte) error {
+	_, err := decodeHandover(b)
+	return err
+}
+
+// Held returns the bytes that a standby holds of its last Handover.
+func Held(s *Standby) []byte { return s.raw }
+
+// Connected rewrites a Handover of answered sessions as if each had completed ICE and DTLS with a client
+// at the address that client returns, and had sent a packet on every stream.
+func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover {
+	st, err := decodeHandover(slices.Clone(h.b))
+	if err != nil {
+		t.Fatal(err)
+	}
+	st.Origin = nil
+	for i := range st.Endpoints {
+		e := &st.Endpoints[i]
+		keys, _, _ := transporttest.Exchange(t, srtp.AEADAES128GCM, byte(i))
+		send, _ := srtp.New(keys.Local, srtp.Sender)
+		recv, _ := srtp.New(keys.Remote, srtp.Receiver)
+		for _, x := range e.Sections {
+			for _, ssrc := range []uint32{x.Leg.SSRC, x.Leg.RTX} {
+				if s, err := send.Stream(ssrc, 0); ssrc != 0 && err == nil {
+					_, _ = send.SealRTP(s, 1, rtp.AppendHeader(nil, false, 96, 1, 0, ssrc, false), nil)
+				}
+			}
+		}
+		// The checkpoint of an unconnected session ends with: no paths, none selected, no keys.
+		b, a := slices.Clone(e.Transport[:len(e.Transport)-3]), client()
+		b[9], e.State = byte(StateConnected), StateConnected
+		b = binary.BigEndian.AppendUint16(plain.AppendAddr(append(b, 1, 0, 0, 1), a.Addr()), a.Port())
+		b = append(b, make([]byte, 1+4+3*8)...)
+		st.Sessions[i].Transport = append(slices.Clone(b), 0)
+		e.Transport = recv.AppendState(send.AppendState(append(b, 1)))
+	}
+	b, err := st.encode(len(h.b))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Handover{b: b}
 }

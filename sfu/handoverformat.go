@@ -15,7 +15,7 @@ import (
 //
 // To change the format:
 //  1. If testdata has no handover-N-*.bin of the released version N, write them with the released code
-//     (see TestWriteGoldenHandovers).
+//     (go test ./bench/failover -run WriteGolden -golden).
 //  2. Raise handoverVersion, once per release. Code new fields under "if !c.Before(N+1)", here and in
 //     the Code methods of packages forward and layer, and make their zero values mean what version N did.
 //     The checkpoints of packages transport, srtp and rtcp inside have versions of their own, which must

@@ -58,6 +58,8 @@ type Config struct {
 	// Nodes is the number of nodes, from 2 (the default) to 4. More than two form a ring: the next node holds
 	// the keys, the others have ICE-only copies, and a node that has handed over becomes the last standby.
 	Nodes int
+	// Secret is the nodes' key for ICE user name fragments; zero means a random one.
+	Secret transport.UfragKey
 }
 
 // Lab is the media nodes and the signaling frontend.
@@ -146,6 +148,9 @@ func (l *Lab) startNodes(cfg Config) error {
 	secret, err := transport.NewUfragKey(key[:])
 	if err != nil {
 		return fmt.Errorf("failover: %w", err)
+	}
+	if !cfg.Secret.IsZero() {
+		secret = cfg.Secret
 	}
 	for i := cfg.Nodes - 1; i >= 0; i-- {
 		c := sfu.Config{NodeID: uint16(i + 1), Secret: secret, Listen: netip.AddrPortFrom(cfg.Address, 0), Observer: from{l, i}}

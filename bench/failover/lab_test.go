@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	irtp "github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/udp"
+	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -148,7 +149,7 @@ type meeting struct {
 func newMeeting(t *testing.T, nodes int) *meeting {
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	lab, err := failover.New(failover.Config{Log: log, Nodes: nodes})
+	lab, err := failover.New(failover.Config{Log: log, Nodes: nodes, Secret: transporttest.UfragKey(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
