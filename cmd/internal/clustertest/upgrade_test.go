@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -355,4 +357,32 @@ func TestUpgradeOfAClusterNode(t *testing.T) {
 	m.waitForMedia()
 	check(t, m.waitUntilProtected().Kill())
 	m.waitForMedia()
+}
+
+func TestUpgradeDoesNotSealTheKMSUnasked(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	in := startInstallation(t, clusterlab.Config{Services: true, Manual: true, TOML: "kms = {sealed = true}\nidentity = {domain = \"\"}"})
+	dir := filepath.Join(in.DataDir, "kms")
+	printed := must(in.Run(bounded(t), "kms", "init", "--data", dir, "--domain", "localhost", "--new-shares", "2/2"))(t)
+	check(t, in.Start(bounded(t)))
+	for _, share := range regexp.MustCompile(`(?m)^ +\d+ +(\S.*)$`).FindAllStringSubmatch(printed, -1) {
+		eventually(t, func() error {
+			unseal := exec.CommandContext(t.Context(), in.Binary, "kms", "unseal", "--data", dir)
+			unseal.Stdin = strings.NewReader(share[1] + "\n")
+			if out, err := unseal.CombinedOutput(); err != nil {
+				return fmt.Errorf("%w: %s", err, out)
+			}
+			return nil
+		})
+	}
+	eventually(t, func() error {
+		if readMetric(t, in.Node, "sotto_service_ready") == 0 {
+			return errors.New("the KMS is sealed")
+		}
+		return nil
+	})
+	in.failUpgrade("sotto kms unseal", "-force")
+	if result := upgradeNode(t, in.Node, "--force"); len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "sealed") {
+		t.Errorf("warnings: %q", result.Warnings)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -30,7 +31,13 @@ var forwardedSignals = []os.Signal{syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGU
 // discards the memory of the server with its keys.
 func (p *Process) becomeSupervisor() error {
 	ctx, socket, pid := p.signalled, p.supervisorEnd, int(p.successorPID.Load())
-	signal.Ignore(forwardedSignals...) // until the new image handles them
+	// SIGUSR1 and SIGUSR2 stay pending until the new image handles them. The Go runtime does not let
+	// SIGHUP wait, so that is ignored meanwhile; the successor has just read the configuration.
+	runtime.LockOSThread()
+	var waiting unix.Sigset_t
+	waiting.Val[0] = 1<<(unix.SIGUSR1-1) | 1<<(unix.SIGUSR2-1)
+	_ = unix.PthreadSigmask(unix.SIG_BLOCK, &waiting, nil) // fails only for invalid arguments
+	signal.Ignore(syscall.SIGHUP)
 	for len(p.lateSignals) > 0 {
 		_ = unix.Kill(pid, (<-p.lateSignals).(syscall.Signal)) // fails only if the server is gone
 	}

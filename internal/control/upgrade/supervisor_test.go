@@ -104,8 +104,16 @@ func TestOriginalProcessStandsForTheServer(t *testing.T) {
 				}
 				return pid
 			}
-			server := expect("serving")
-			for range 3 {
+			expect("serving")
+			if err := syscall.Kill(original, syscall.SIGUSR1); err != nil {
+				t.Fatal(err)
+			}
+			expect("serving")
+			for !strings.Contains(readProcFile(original, "environ"), supervisorVariable) && ctx.Err() == nil {
+				<-time.After(time.Millisecond) // the next signal arrives while the supervisor starts
+			}
+			var server int
+			for range 2 {
 				if err := syscall.Kill(original, syscall.SIGUSR1); err != nil {
 					t.Fatal(err)
 				}
@@ -130,15 +138,17 @@ func TestOriginalProcessStandsForTheServer(t *testing.T) {
 	}
 }
 
+func readProcFile(pid int, name string) string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))
+	return string(text)
+}
+
 // supervisesOnly reports whether the supervisor handles signals and has the server as its only child.
 func supervisesOnly(supervisor, server int) bool {
-	dir := fmt.Sprintf("/proc/%d/", supervisor)
-	environment, _ := os.ReadFile(dir + "environ")
-	status, _ := os.ReadFile(dir + "status")
 	var ignored uint64
-	_, rest, _ := strings.Cut(string(status), "SigIgn:")
+	_, rest, _ := strings.Cut(readProcFile(supervisor, "status"), "SigIgn:")
 	_, _ = fmt.Sscanf(rest, "%x", &ignored)
-	if !strings.Contains(string(environment), supervisorVariable) || ignored&(1<<(syscall.SIGHUP-1)) != 0 {
+	if ignored&(1<<(syscall.SIGHUP-1)) != 0 {
 		return false
 	}
 	var children []string
