@@ -238,3 +238,47 @@ for (const [transport, config, type] of [
     cluster.passed = true
   })
 }
+
+test('browsers on three nodes share an encrypted meeting through the loss of the trunks, an edge and the owner', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, 'cluster.cascade_threshold = 1')
+  const room = await cluster.call('open')
+  const people = []
+  for (const [browser, name, tone] of [[cr, 'Ann', 523], [ff, 'Ben', 784], [cr, 'Cy', 1175]]) people.push(await joinBrowser(browser, cluster, room, name, tone))
+  const nodesInUse = () => Promise.all(people.map(async (p) => {
+    const { remote } = await selectedPair(p)
+    return Object.keys(cluster.nodes).find((node) => cluster.nodes[node].address === remote)
+  }))
+  const identities = () => Promise.all(people.map(async (p) => (await p.state()).me))
+  await sameSecurityCode(people)
+  await checkMedia(people)
+  const [owner, , edge] = await nodesInUse()
+  assert.equal(new Set(await nodesInUse()).size, 3)
+  const before = await identities()
+
+  const filterTrunks = async (action) => { // the first payload byte of a trunk datagram is 8
+    for (const node of Object.keys(cluster.nodes)) await cluster.call('filter', { node, text: `${action} INPUT -p udp -m u32 --u32 0>>22&0x3C@8>>24=8 -j DROP` })
+  }
+  await filterTrunks('-A')
+  await until('the outage is logged', () => readFileSync(cluster.nodes[owner].log, 'utf8').includes('trunk does not answer'))
+  await filterTrunks('-D')
+  await checkMedia(people)
+  assert.deepEqual(await identities(), before)
+
+  await cluster.call('kill', { node: edge })
+  await until('Cy has rejoined', async () => {
+    const { me, media } = await people[2].state()
+    return me && me !== before[2] && media === 'connected'
+  })
+  await sameSecurityCode(people)
+  await checkMedia(people)
+
+  await cluster.call('start', { node: edge })
+  await cluster.call('protected', { node: owner })
+  const rejoined = await identities()
+  await cluster.call('kill', { node: owner })
+  await findOwner(cluster, room)
+  await checkMedia(people)
+  assert.deepEqual(await identities(), rejoined)
+  assert.deepEqual(rejoined.slice(0, 2), before.slice(0, 2))
+  cluster.passed = true
+})
