@@ -187,3 +187,21 @@ func TestCascadeSurvivesLossOfEdge(t *testing.T) {
 		})
 	}
 }
+
+// WHIP and WHEP endpoints are on the owner, and exchange tracks with participants on an edge.
+func TestCascadeWithWHIPAndWHEP(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	lab := startRegions(t, 2)
+	m := openMeeting(t, lab)
+	first := m.join("first", through(lab.Nodes[0]))
+	far := m.join("far", through(lab.Nodes[1]))
+	m.leave(first)
+	if nodes := m.findMediaNodes(lab.Nodes[0]); nodes["far"] != lab.Nodes[1].Name {
+		t.Fatalf("media nodes: %v", nodes)
+	}
+	_, waitForStream := watchOverWHEP(t, m)
+	waitForStream()
+	since := time.Now()
+	publishOverWHIP(t, m)
+	eventually(t, func() error { return far.CheckMedia(2, since) })
+}
