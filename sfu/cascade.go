@@ -13,8 +13,9 @@ import (
 // several of them (docs/design/cascade.md). It holds the keys of the trunks, and opens the [Bridge]
 // of a conference. The control connections between nodes are the caller's.
 type Cascade struct {
-	node *Node
-	name string
+	node    *Node
+	name    string
+	process uint64
 }
 
 // NewCascade lets a node exchange tracks with others, to which it is known by name. Call it once
@@ -23,8 +24,12 @@ func NewCascade(n *Node, name string) *Cascade {
 	for _, s := range n.shards {
 		s.finish(func(int64) { s.router.Trunks().Enable(s.index, s.sock, s.out) })
 	}
-	return &Cascade{node: n, name: name}
+	return &Cascade{node: n, name: name, process: random64()}
 }
+
+// Process returns a random number that identifies the Cascade. When that of a node changes, the
+// node has lost its trunk keys.
+func (x *Cascade) Process() uint64 { return x.process }
 
 // AddKey accepts trunk datagrams with a key, which must never be added again. If node is not empty,
 // that node's tracks are pulled with this key from its media port at addr.
@@ -101,7 +106,7 @@ func (x *Cascade) OpenBridge(ctx context.Context, conference string) (*Bridge, e
 		return nil, ErrConflict
 	}
 	c.bridge = newBridge(c, random64(), 1)
-	c.bridge.self = x.name
+	c.bridge.self = x
 	return c.bridge, nil
 }
 
@@ -120,10 +125,10 @@ func (x *Cascade) ResumeBridge(ctx context.Context, conference string) (*Bridge,
 		return nil, ErrAway
 	case b == nil:
 		return nil, ErrNotFound
-	case b.self != "":
+	case b.self != nil:
 		return nil, ErrConflict
 	}
-	b.self, b.encoded = x.name, nil
+	b.self, b.encoded = x, nil
 	b.epoch++
 	for _, r := range b.remotes {
 		r.updateSources()

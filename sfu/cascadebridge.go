@@ -16,12 +16,13 @@ import (
 // Member describes a participant of a cascaded conference to other nodes. Its JSON form is sent
 // between nodes and stored in a Handover.
 type Member struct {
-	ID     ParticipantID
-	Label  string `json:",omitempty"`
-	Node   string // that has the endpoint
-	Shard  int    `json:",omitempty"`
-	Circle string `json:",omitempty"`
-	Tracks []MemberTrack
+	ID      ParticipantID
+	Label   string `json:",omitempty"`
+	Node    string // that has the endpoint
+	Process uint64 // of that node; see Cascade.Process
+	Shard   int    `json:",omitempty"`
+	Circle  string `json:",omitempty"`
+	Tracks  []MemberTrack
 	// Unconfirmed marks a member whose node has not confirmed all changes. The Bridge only stores it.
 	Unconfirmed bool `json:",omitempty"`
 }
@@ -44,7 +45,7 @@ type MemberTrack struct {
 // Once the conference has been closed or has left this node, methods return ErrClosed or ErrAway.
 type Bridge struct {
 	conf            *conference // its lock guards the other fields
-	self            string      // name of this node; empty between a takeover and ResumeBridge
+	self            *Cascade    // nil between a takeover and ResumeBridge
 	instance, epoch uint64
 	remotes         map[ParticipantID]*remoteMember
 	encoded         []byte // cached by encode; nil after a change
@@ -127,7 +128,7 @@ func (b *Bridge) Inspect() (endpoints []EndpointInfo, err error) {
 }
 
 func (b *Bridge) describeLocal(e *endpoint) Member {
-	m := Member{ID: e.id, Label: e.label, Node: b.self, Shard: e.shard.index, Circle: e.circle.name}
+	m := Member{ID: e.id, Label: e.label, Node: b.self.name, Process: b.self.process, Shard: e.shard.index, Circle: e.circle.name}
 	for _, p := range e.own {
 		t := MemberTrack{ID: p.id, Source: p.source, Muted: p.muted, Encrypted: p.encrypted, Levels: p.levels}
 		if media, s, name := p.media, e.shard, trunkName(p.id, m.Circle); media != nil {

@@ -85,7 +85,7 @@ func New(local *signaling.NodeMedia, cfg Config) *Media {
 		meetings: make(map[string]*meeting), failedAt: make(map[node.ID]time.Time),
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.trunks = trunkKeys{media: m, neededAt: make(map[node.ID]time.Time), keys: make(map[keyOwner][]installedKey)}
+	m.trunks = trunkKeys{media: m, sources: make(map[node.ID]*trunkSource), keys: make(map[keyOwner][]installedKey)}
 	m.edge = edgeServer{media: m, conferences: make(map[string]*edgeConference)}
 	return m
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -22,7 +21,11 @@ type edgeConference struct {
 
 	connections chan edgeConnection
 	ended       chan struct{} // capacity 1; signalled by opEnd
+	freezes     chan chan<- edgeFreeze
+	exported    chan struct{} // capacity 1; signalled by sfu.EventExported
 	closed      chan struct{}
+
+	session sessionID // used by runConference only
 
 	mu        sync.Mutex // guards what reportEvent uses; only the command handler writes endpoints
 	stream    *stream[report, command]
@@ -41,6 +44,7 @@ func newEdgeConference(m *Media, id string, bridge *sfu.Bridge) *edgeConference 
 	return &edgeConference{
 		media: m, id: id, bridge: bridge, endpoints: make(map[sfu.ParticipantID]*edgeEndpoint),
 		connections: make(chan edgeConnection), ended: make(chan struct{}, 1), closed: make(chan struct{}),
+		freezes: make(chan chan<- edgeFreeze), exported: make(chan struct{}, 1),
 	}
 }
 
@@ -96,7 +100,7 @@ func (c *edgeConference) execute(ctx context.Context, cmd *command, r *report) e
 			if err := c.bridge.Set(m); err != nil {
 				return err
 			}
-			c.media.trunks.require(node.ID(m.Node))
+			c.media.trunks.require(&m)
 		}
 		return nil
 	case opRemove:
@@ -214,7 +218,7 @@ func (c *edgeConference) attach(ctx context.Context, cmd *command) error {
 	for _, m := range cmd.Members {
 		e := c.endpoints[m.ID]
 		if e == nil || e.rollBack(ctx, m) != nil {
-			c.stream.send(report{Event: &sfu.Event{Participant: m.ID, Type: sfu.EventState, State: sfu.StateClosed}})
+			c.reportClosed(m.ID)
 			continue
 		}
 		c.stream.send(report{Member: c.describe(m.ID)})
@@ -225,6 +229,11 @@ func (c *edgeConference) attach(ctx context.Context, cmd *command) error {
 		c.mu.Unlock()
 	}
 	return err
+}
+
+// reportClosed makes the owner end a participant's session.
+func (c *edgeConference) reportClosed(id sfu.ParticipantID) {
+	c.stream.send(report{Event: &sfu.Event{Participant: id, Type: sfu.EventState, State: sfu.StateClosed}})
 }
 
 // rollBack returns the endpoint to the publications and the breakout group of m.

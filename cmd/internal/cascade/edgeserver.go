@@ -16,6 +16,7 @@ const orphanTimeout = 30 * time.Second
 var (
 	errUnknownSession = errors.New("unknown session")
 	errStaleSession   = errors.New("a later session has replaced this one")
+	errFrozen         = errors.New("the node is being upgraded")
 )
 
 // edgeServer holds the conferences that this node serves for other owners.
@@ -24,6 +25,7 @@ type edgeServer struct {
 
 	mu          sync.Mutex
 	conferences map[string]*edgeConference
+	frozen      bool // the conferences are moving to another process
 }
 
 // edgeConnection is an accepted control connection that is handed to its conference.
@@ -41,6 +43,9 @@ func (s *edgeServer) serve(ctx context.Context, conn *link.Conn) error {
 	}
 	for {
 		c, err := s.openConference(ctx, next.hello)
+		if errors.Is(err, errFrozen) {
+			return err // without a refusal, so that the owner dials again
+		}
 		if err != nil {
 			return errors.Join(err, writeHandshake(conn, welcome{Refusal: err.Error()}))
 		}
@@ -57,6 +62,9 @@ func (s *edgeServer) serve(ctx context.Context, conn *link.Conn) error {
 func (s *edgeServer) openConference(ctx context.Context, h hello) (*edgeConference, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.frozen {
+		return nil, errFrozen
+	}
 	if c := s.conferences[h.Conference]; c != nil {
 		return c, nil
 	}
@@ -75,8 +83,6 @@ func (s *edgeServer) openConference(ctx context.Context, h hello) (*edgeConferen
 
 // runConference serves the control connections of a conference, one at a time, until it ends.
 func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
-	var current sessionID
-	var commands *stream[report, command]
 	var running sync.WaitGroup
 	disconnect := func() {}
 	orphaned := time.NewTimer(orphanTimeout)
@@ -85,10 +91,7 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 		running.Wait()
 		orphaned.Stop()
 		c.close()
-		s.mu.Lock()
-		delete(s.conferences, c.id)
-		s.mu.Unlock()
-		close(c.closed)
+		s.removeConference(c)
 	}()
 	for {
 		var next edgeConnection
@@ -96,23 +99,28 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 		case next = <-c.connections:
 		case <-c.ended:
 			return
+		case result := <-c.freezes:
+			disconnect()
+			running.Wait()
+			result <- c.freeze(ctx)
+			return
 		case <-orphaned.C:
 			s.media.log.Warn("cascade: no owner, closing the meeting on this edge", "conference", c.id)
 			return
 		case <-ctx.Done():
 			return
 		}
-		order := next.hello.Session.compare(current)
-		if order < 0 || next.hello.Resume && (order > 0 || commands == nil) {
+		order := next.hello.Session.compare(c.session)
+		if order < 0 || next.hello.Resume && (order > 0 || c.stream == nil) {
 			next.done <- errors.Join(errStaleSession, writeHandshake(next.conn, welcome{Refusal: errStaleSession.Error()}))
 			continue
 		}
 		disconnect()
 		running.Wait()
 		orphaned.Stop()
-		if order > 0 || commands == nil {
-			current, commands = next.hello.Session, newStream[report, command]()
-			c.setStream(commands)
+		if order > 0 || c.stream == nil {
+			c.session = next.hello.Session
+			c.setStream(newStream[report, command]())
 			select {
 			case <-c.ended: // by the session that is now replaced
 			default:
@@ -123,7 +131,7 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 		running.Go(func() {
 			err := writeHandshake(next.conn, welcome{})
 			if err == nil {
-				err = commands.run(connected, next.conn, func(cmd *command) { c.handleCommand(ctx, cmd) })
+				err = c.stream.run(connected, next.conn, func(cmd *command) { c.handleCommand(ctx, cmd) })
 			}
 			orphaned.Reset(orphanTimeout)
 			next.done <- err
@@ -131,13 +139,27 @@ func (s *edgeServer) runConference(ctx context.Context, c *edgeConference) {
 	}
 }
 
+func (s *edgeServer) removeConference(c *edgeConference) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.conferences, c.id)
+	close(c.closed)
+}
+
 // reportEvent sends an event of an edge conference to its owner. It does not block.
 func (s *edgeServer) reportEvent(e sfu.Event) {
 	s.mu.Lock()
 	c := s.conferences[e.Conference]
 	s.mu.Unlock()
-	if c != nil && isEndpointEvent(e.Type) {
+	switch {
+	case c == nil:
+	case isEndpointEvent(e.Type):
 		c.reportEvent(e)
+	case e.Type == sfu.EventExported:
+		select {
+		case c.exported <- struct{}{}:
+		default:
+		}
 	}
 }
 

@@ -70,7 +70,6 @@ func (mt *meeting) addEdge(id node.ID) *edgeLink {
 		Conference: fmt.Sprintf("%s%016x/%s", edgePrefix, instance, mt.room), Session: sessionID{epoch, mt.sessions},
 	})
 	mt.edges[id] = edge
-	mt.media.trunks.require(id)
 	mt.media.spawn(edge.run)
 	return edge
 }
@@ -114,6 +113,7 @@ func (mt *meeting) reattach() (endpoints []*remoteEndpoint) {
 		e := mt.edges[id].addEndpoint(member.ID)
 		e.member, e.circle, e.joined = member, member.Circle, true
 		endpoints = append(endpoints, e)
+		mt.media.trunks.require(&member)
 	}
 	for _, edge := range mt.edges {
 		attach := command{Op: opAttach}

@@ -120,6 +120,7 @@ func (e *remoteEndpoint) updateMember(m sfu.Member) {
 	m.ID, m.Node, m.Circle, m.Unconfirmed = e.id, string(e.edge.node), e.circle, e.overdue > 0
 	e.member = m
 	if err := mt.bridge.Set(m); err == nil {
+		mt.media.trunks.require(&m)
 		mt.broadcast(command{Op: opSet, Members: []sfu.Member{m}}, e.edge)
 	} else if mt.bridge.Err() == nil {
 		mt.media.log.Error("cascade: an edge described a participant wrongly", "room", mt.room, "node", e.edge.node, "err", err)

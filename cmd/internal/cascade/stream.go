@@ -89,6 +89,27 @@ func newStream[Out, In any]() *stream[Out, In] {
 	return &stream[Out, In]{wake: make(chan struct{}, 1)}
 }
 
+// streamState is a stream in a checkpoint.
+type streamState struct {
+	Unacked         [][]byte
+	Acked, Received uint64
+}
+
+func (s *stream[Out, In]) state() (streamState, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return streamState{s.unacked, s.acked, s.received}, s.err
+}
+
+func restoreStream[Out, In any](st streamState) *stream[Out, In] {
+	s := newStream[Out, In]()
+	s.unacked, s.acked, s.received = st.Unacked, st.Acked, st.Received
+	for _, body := range s.unacked {
+		s.backlog += len(body)
+	}
+	return s
+}
+
 // send queues a message. It never blocks.
 func (s *stream[Out, In]) send(m Out) {
 	body, err := json.Marshal(m)

@@ -125,3 +125,24 @@ func TestTakeoverEvictsParticipantWithLostCommand(t *testing.T) {
 	waitForMedia(t, 4, a, b, other)
 	checkNoRejoin(t, b, other)
 }
+
+func TestEdgeContinuesFromItsCheckpoint(t *testing.T) {
+	c := newCluster(t, 3)
+	local, a, b := c.join("local", c.nodes[0]), c.join("a", c.nodes[1]), c.join("b", c.nodes[2])
+	waitForMedia(t, 4, local, a, b)
+	edge := c.nodes[1].media
+	checkpoints, err := edge.FreezeEdges()
+	if check(t, err); len(checkpoints) != 1 || !IsEdgeCheckpoint(checkpoints[0]) {
+		t.Fatalf("%d checkpoints", len(checkpoints))
+	}
+	late := c.join("late", c.nodes[0]) // the owner queues this for the edge
+	if _, err := edge.ImportEdge(t.Context(), checkpoints[0][:len(checkpoints[0])-9]); err == nil {
+		t.Error("a truncated checkpoint was imported")
+	}
+	standby, err := edge.ImportEdge(t.Context(), checkpoints[0])
+	check(t, err)
+	check(t, standby.Activate(t.Context()))
+	edge.ThawEdges()
+	waitForMedia(t, 6, local, a, b, late)
+	checkNoRejoin(t, local, a, b)
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/link"
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
+	"github.com/sotto-edge/sotto/sfu"
 )
 
 const (
@@ -26,20 +27,27 @@ const (
 	unansweredTimeout = time.Second
 	trunkPollInterval = 500 * time.Millisecond
 	trunkIdleTimeout  = time.Minute
+
+	// After an in-place upgrade of the other node, its old process may answer for a moment longer.
+	upgradeRetryInterval = 50 * time.Millisecond
+	upgradeRetryTimeout  = 3 * time.Second
 )
 
 // trunkOffer is the only message of the trunk protocol. The accepting node sends it once it has
 // installed the connection's key.
-type trunkOffer struct{ MediaPort uint16 }
+type trunkOffer struct {
+	MediaPort uint16
+	Process   uint64
+}
 
 // trunkKeys maintains the keys of the trunks. The node that pulls tracks opens a link, both sides
 // export a key from its TLS session, and the link is closed again.
 type trunkKeys struct {
 	media *Media
 
-	mu       sync.Mutex
-	neededAt map[node.ID]time.Time // nodes for which maintain runs
-	keys     map[keyOwner][]installedKey
+	mu      sync.Mutex
+	sources map[node.ID]*trunkSource // maintain runs for each
+	keys    map[keyOwner][]installedKey
 }
 
 type keyOwner struct {
@@ -52,22 +60,42 @@ type installedKey struct {
 	at time.Time
 }
 
-// require keeps a key for pulling from a node for as long as a conference has tracks of that node.
-func (k *trunkKeys) require(id node.ID) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if _, running := k.neededAt[id]; !running {
-		k.media.spawn(func(ctx context.Context) { k.maintain(ctx, id) })
-	}
-	k.neededAt[id] = time.Now()
+// trunkSource is a node from which tracks are pulled. The lock of trunkKeys guards its fields.
+type trunkSource struct {
+	changed   chan struct{} // capacity 1
+	neededAt  time.Time
+	process   uint64 // as last announced
+	changedAt time.Time
 }
 
-func (k *trunkKeys) maintain(ctx context.Context, id node.ID) {
+// require keeps a key for pulling from a member's node while a conference has tracks of that node.
+func (k *trunkKeys) require(m *sfu.Member) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	id := node.ID(m.Node)
+	s := k.sources[id]
+	if s == nil {
+		s = &trunkSource{changed: make(chan struct{}, 1)}
+		k.sources[id] = s
+		k.media.spawn(func(ctx context.Context) { k.maintain(ctx, id, s) })
+	}
+	if s.neededAt = time.Now(); s.process != m.Process {
+		s.process, s.changedAt = m.Process, s.neededAt
+		select {
+		case s.changed <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (k *trunkKeys) maintain(ctx context.Context, id node.ID, s *trunkSource) {
+	var keyed trunkOffer
 	var keyedAt time.Time
 	log, down := k.media.log.With("node", id), false
 	for {
 		needed, unanswered := k.media.cascade.TrunkState(string(id))
-		if k.releaseIfIdle(id, needed) {
+		idle, replaced := k.reviewSource(id, needed, keyed.Process)
+		if idle {
 			return
 		}
 		if unanswered >= unansweredTimeout && !down {
@@ -78,47 +106,55 @@ func (k *trunkKeys) maintain(ctx context.Context, id node.ID) {
 			down = false
 			log.Info("cascade: trunk outage ended")
 		}
-		if unanswered >= unansweredTimeout || time.Since(keyedAt) >= keyRotation {
-			if err := k.fetchKey(ctx, id); err == nil {
-				keyedAt = time.Now()
+		if replaced || unanswered >= unansweredTimeout || time.Since(keyedAt) >= keyRotation {
+			if offer, err := k.fetchKey(ctx, id); err == nil {
+				keyed, keyedAt = offer, time.Now()
 			} else {
 				log.Debug("cascade: fetching a trunk key failed", "err", err)
 			}
 		}
-		if !wait(ctx, trunkPollInterval) {
+		interval := trunkPollInterval
+		if replaced {
+			interval = upgradeRetryInterval
+		}
+		select {
+		case <-s.changed:
+		case <-time.After(interval):
+		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (k *trunkKeys) releaseIfIdle(id node.ID, needed bool) bool {
+// reviewSource forgets a source that has long been idle, and reports whether it has just announced
+// a process other than the one that issued the current key.
+func (k *trunkKeys) reviewSource(id node.ID, needed bool, issuer uint64) (idle, replaced bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	s := k.sources[id]
 	if needed {
-		k.neededAt[id] = time.Now()
+		s.neededAt = time.Now()
 	}
-	idle := time.Since(k.neededAt[id]) > trunkIdleTimeout
-	if idle {
-		delete(k.neededAt, id)
+	if idle = time.Since(s.neededAt) > trunkIdleTimeout; idle {
+		delete(k.sources, id)
 	}
-	return idle
+	return idle, s.process != issuer && time.Since(s.changedAt) < upgradeRetryTimeout
 }
 
-func (k *trunkKeys) fetchKey(ctx context.Context, id node.ID) error {
+func (k *trunkKeys) fetchKey(ctx context.Context, id node.ID) (offer trunkOffer, err error) {
 	conn, err := k.media.dial(ctx, id, trunkProtocol)
 	if err != nil {
-		return err
+		return offer, err
 	}
 	defer conn.Close()
-	var offer trunkOffer
 	if err := readHandshake(conn, &offer); err != nil {
-		return err
+		return offer, err
 	}
 	remote, err := netip.ParseAddrPort(conn.RemoteAddr().String())
 	if err != nil {
-		return err
+		return offer, err
 	}
-	return k.installKey(conn, true, netip.AddrPortFrom(remote.Addr().Unmap(), offer.MediaPort))
+	return offer, k.installKey(conn, true, netip.AddrPortFrom(remote.Addr().Unmap(), offer.MediaPort))
 }
 
 // serve gives another node a key for pulling from this one.
@@ -126,7 +162,7 @@ func (k *trunkKeys) serve(_ context.Context, conn *link.Conn) error {
 	if err := k.installKey(conn, false, netip.AddrPort{}); err != nil {
 		return err
 	}
-	return writeHandshake(conn, trunkOffer{MediaPort: k.media.Node.LocalAddr().Port()})
+	return writeHandshake(conn, trunkOffer{MediaPort: k.media.Node.LocalAddr().Port(), Process: k.media.cascade.Process()})
 }
 
 func (k *trunkKeys) installKey(conn *link.Conn, dialed bool, addr netip.AddrPort) error {
