@@ -107,6 +107,7 @@ func (u *upgrader) tryUpgrade(force bool) (admin.NodeUpgrade, error) {
 type handover struct {
 	*upgrader
 	successor *upgrade.Successor
+	edges     edgeHandover
 
 	mu     sync.Mutex
 	frozen []frozenMeeting
@@ -193,6 +194,7 @@ func (h *handover) moveMeetings(ctx context.Context) error {
 	h.opts.Process.Sockets.Pause()
 	signaling.NewHandovers(h.meetings.service).SetClosed(true)
 	h.meetings.relay.engine.suspendMediaFilter() // freezing would make it forget the sessions' addresses
+	h.edges.media = h.meetings.cascade
 	pausedAt := time.Now()
 	h.meetings.setMediaPaused(true)
 	err := h.do(ctx, frozenStepTimeout, upgrade.Import, h.freeze)
@@ -213,6 +215,7 @@ func (h *handover) moveMeetings(ctx context.Context) error {
 	} else if lost := h.takeBack(ctx); lost != nil {
 		outcome = fmt.Sprintf("the running process continues, but some participants must join again (%v)", lost)
 	}
+	h.edges.resume()
 	h.meetings.setMediaPaused(false)
 	h.meetings.relay.engine.resumeMediaFilter()
 	h.opts.Process.Sockets.Resume()
@@ -249,7 +252,7 @@ func (h *handover) abandonFrozen() {
 
 // takeBack continues the abandoned meetings from their checkpoints.
 func (h *handover) takeBack(ctx context.Context) error {
-	var errs []error
+	errs := []error{h.edges.takeBack(ctx)}
 	for _, m := range h.frozen {
 		standby, err := signaling.NewHandovers(h.meetings.service).Import(ctx, m.checkpoint)
 		if err == nil {
@@ -271,6 +274,9 @@ func (h *handover) do(ctx context.Context, timeout time.Duration, step upgrade.S
 		}
 		var exports errgroup.Group
 		exports.SetLimit(upgrade.Concurrency)
+		if step == upgrade.Import {
+			exports.Go(func() error { return h.edges.freeze(send, h.log) })
+		}
 		for _, m := range signaling.NewHandovers(h.meetings.service).Meetings() {
 			exports.Go(func() error {
 				checkpoint, err := export(ctx, m)

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/sotto-edge/sotto/cmd/internal/cascade"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
@@ -122,6 +123,7 @@ type succession struct {
 
 	mu       sync.Mutex
 	standbys []*signaling.Standby
+	edges    []*cascade.EdgeStandby
 }
 
 // succeed takes over from the predecessor, if there is one, and otherwise just starts serving.
@@ -147,6 +149,15 @@ func (a *appliance) succeed(ctx context.Context) error {
 
 // Load implements upgrade.Handler.
 func (s *succession) Load(ctx context.Context, step upgrade.Step, checkpoint []byte) error {
+	if s.meetings.cascade != nil && cascade.IsEdgeCheckpoint(checkpoint) {
+		edge, err := s.meetings.cascade.ImportEdge(ctx, checkpoint)
+		if err == nil {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.edges = append(s.edges, edge)
+		}
+		return err
+	}
 	standby, err := signaling.NewHandovers(s.meetings.service).Import(ctx, signaling.NewCheckpoint(checkpoint))
 	if err != nil {
 		return fmt.Errorf("read the checkpoint of a meeting: %w", err)
@@ -192,16 +203,24 @@ func (s *succession) activate(ctx context.Context) (warnings []string) {
 	defer time.AfterFunc(activationHeadStart, resume).Stop()
 	var activations errgroup.Group
 	activations.SetLimit(upgrade.Concurrency)
-	for _, standby := range s.standbys {
+	start := func(activate func() error) {
 		activations.Go(func() error {
-			_, err := standby.Activate(ctx)
-			if err = errors.Join(err, standby.Close()); err != nil {
+			if err := activate(); err != nil {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				warnings = append(warnings, "the participants of a meeting must join again: "+oneLine(err))
 			}
 			return nil
 		})
+	}
+	for _, standby := range s.standbys {
+		start(func() error {
+			_, err := standby.Activate(ctx)
+			return errors.Join(err, standby.Close())
+		})
+	}
+	for _, edge := range s.edges {
+		start(func() error { return edge.Activate(ctx) })
 	}
 	_ = activations.Wait() // they return no error
 	return warnings

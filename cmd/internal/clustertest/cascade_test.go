@@ -164,7 +164,7 @@ func TestCascadeSurvivesLossOfOwnerWithoutEndpoints(t *testing.T) {
 }
 
 func TestCascadeSurvivesLossOfEdge(t *testing.T) {
-	for _, fault := range []string{"kill", "cut", "drain", "upgrade"} {
+	for _, fault := range []string{"kill", "cut", "drain"} {
 		t.Run(fault, func(t *testing.T) {
 			m, _, nodes := startThreshold(t)
 			switch edge := m.lab.Node(nodes["p3"]); fault {
@@ -173,7 +173,7 @@ func TestCascadeSurvivesLossOfEdge(t *testing.T) {
 			case "cut":
 				needNamespaces(t)
 				check(t, edge.Cut())
-			default:
+			case "drain":
 				ctl(t, edge, "node", fault)
 			}
 			eventually(t, func() error {
@@ -186,6 +186,30 @@ func TestCascadeSurvivesLossOfEdge(t *testing.T) {
 			checkNoRejoin(t, m.participants[:2]...)
 		})
 	}
+}
+
+func TestCascadeSurvivesUpgradeOfEdges(t *testing.T) {
+	m, _, nodes := startThreshold(t)
+	offers := m.countOffers()
+	for _, name := range []string{"p2", "p3"} {
+		ctl(t, m.lab.Node(nodes[name]), "node", "upgrade")
+		m.waitForMedia()
+	}
+	for _, p := range m.participants {
+		var gap time.Duration
+		for _, times := range p.Arrivals() {
+			for i := range times[1:] {
+				gap = max(gap, times[i+1].Sub(times[i]))
+			}
+		}
+		t.Logf("longest media gap of %s: %v", p.Name, gap)
+	}
+	if n := m.countOffers() - offers; n != 0 {
+		t.Errorf("%d offers", n)
+	}
+	m.join("late") // the edges still take commands
+	m.waitForMedia()
+	checkNoRejoin(t, m.participants...)
 }
 
 // WHIP and WHEP endpoints are on the owner, and exchange tracks with participants on an edge.
