@@ -140,7 +140,7 @@ func (n *Node) Join(ctx context.Context, member *Node) error {
 		return err
 	}
 	if n.lab.servicesTOML != "" {
-		if err := n.JoinServices(ctx, member); err != nil {
+		if err := JoinServices(ctx, n, member); err != nil {
 			return err
 		}
 	}

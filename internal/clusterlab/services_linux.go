@@ -39,9 +39,9 @@ func (l *Lab) configureServices(ctx context.Context) (err error) {
 	return forEachNode(l.Nodes, func(n *Node) error { return n.Configure(l.servicesTOML) })
 }
 
-// JoinServices adds the node to the KMS and the identity service that a member runs.
-func (n *Node) JoinServices(ctx context.Context, member *Node) error {
-	if err := member.WaitForServices(ctx); err != nil {
+// JoinServices adds a node to the KMS and the identity service that a member runs.
+func JoinServices(ctx context.Context, n, member *Node) error {
+	if err := WaitForServices(ctx, member); err != nil {
 		return err
 	}
 	for _, name := range services {
@@ -61,8 +61,8 @@ func (n *Node) JoinServices(ctx context.Context, member *Node) error {
 	return nil
 }
 
-// WaitForServices waits until the node's KMS and identity service are ready.
-func (n *Node) WaitForServices(ctx context.Context) error {
+// WaitForServices waits until a node's KMS and identity service are ready.
+func WaitForServices(ctx context.Context, n *Node) error {
 	return Poll(ctx, func() error {
 		_, body, err := n.Request(ctx, http.MethodGet, "/readyz", nil)
 		for _, name := range services {

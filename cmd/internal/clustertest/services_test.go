@@ -181,7 +181,7 @@ func TestServicesGrowFromSQLiteAndSurviveKill(t *testing.T) {
 	n1, n2, n3 := lab.Nodes[0], lab.Nodes[1], lab.Nodes[2]
 	check(t, n1.Configure("store.database = ''"))
 	check(t, n1.Start(bounded(t)))
-	check(t, n1.WaitForServices(bounded(t)))
+	check(t, clusterlab.WaitForServices(bounded(t), n1))
 	roots := fetchIdentityRoots(t, lab, n1)
 	alice := newDevice(t, lab, roots, n1, n2).signUp()
 	oldKey := alice.createKey()
@@ -207,9 +207,9 @@ func TestServicesGrowFromSQLiteAndSurviveKill(t *testing.T) {
 	m := newMeeting(t, lab, room)
 	m.leave(m.join("guest", through(n2), withoutVideo))
 	newDevice(t, lab, fetchIdentityRoots(t, lab, n3), n3).signIn().expectKey(oldKey) // through the services of n1
-	check(t, n2.JoinServices(bounded(t), n1))
-	check(t, n3.JoinServices(bounded(t), n2))
-	check(t, n3.WaitForServices(bounded(t)))
+	check(t, clusterlab.JoinServices(bounded(t), n2, n1))
+	check(t, clusterlab.JoinServices(bounded(t), n3, n2))
+	check(t, clusterlab.WaitForServices(bounded(t), n3))
 	newKey := alice.createKey()
 
 	// A DPoP proof is accepted once in the whole cluster.
@@ -255,7 +255,7 @@ func TestServicesRefuseSecondInstanceAndSealTogether(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	lab := startLab(t, clusterlab.Config{Nodes: 2, Services: true})
 	n1, n2 := lab.Nodes[0], lab.Nodes[1]
-	check(t, n2.WaitForServices(bounded(t)))
+	check(t, clusterlab.WaitForServices(bounded(t), n2))
 	alice := newDevice(t, lab, fetchIdentityRoots(t, lab, n2), n2).signUp()
 	key := alice.createKey()
 
@@ -290,7 +290,7 @@ func TestServicesRefuseSecondInstanceAndSealTogether(t *testing.T) {
 	// A restart unseals n1 with its key file, and n2 sends new clients there.
 	check(t, n1.Stop())
 	check(t, n1.Start(bounded(t)))
-	check(t, n1.WaitForServices(bounded(t)))
+	check(t, clusterlab.WaitForServices(bounded(t), n1))
 	check(t, lab.WaitForMembers(bounded(t), lab.Nodes...))
 	alice.connectKMS().expectKey(key)
 	expectReadiness(t, n2, "sealed")
