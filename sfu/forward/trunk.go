@@ -87,6 +87,11 @@ func (x *Trunks) AddKey(k trunk.Key, node string, addr netip.AddrPort) bool {
 	if s != nil && node != "" {
 		from := x.sourceOf(node)
 		from.session, from.addr, from.waitingSince = s, addr, 0
+		for _, p := range x.pulls {
+			if p.source == from {
+				p.sentAt = 0 // repeat it now: the node may have lost it with the previous key
+			}
+		}
 		x.wake()
 	}
 	return s != nil

@@ -206,6 +206,17 @@ func TestTrunkChangesKeyWithoutLoss(t *testing.T) {
 	}
 }
 
+func TestTrunkResumesAtOnceWithNewKey(t *testing.T) {
+	n, src, viewer := watchCamera(t)
+	n.origin.router.Trunks().RemoveKey(1 << 24)
+	n.addKey(2)
+	n.run(10 * ms)
+	n.push(src, delta("frame"))
+	if got := texts(viewer.take()); !slices.Equal(got, []string{"frame"}) {
+		t.Errorf("received %q", got)
+	}
+}
+
 func TestTrunkStopsWhenTrackIsRenamed(t *testing.T) {
 	n := newNodes(t)
 	tr, src := n.origin.join(1, theirs).audio("0", micSSRC)

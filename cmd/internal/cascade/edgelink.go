@@ -20,7 +20,7 @@ const (
 	// gossipGrace is how long an edge must be unreachable before gossip's verdict counts. A process
 	// that has just started has not heard from any node yet.
 	gossipGrace    = 2 * time.Second
-	redialInterval = 200 * time.Millisecond
+	redialInterval = 50 * time.Millisecond
 	// A draining edge loses evictionBatch participants of a meeting per watchInterval, which spreads
 	// their handshakes and key frames.
 	watchInterval = 250 * time.Millisecond
