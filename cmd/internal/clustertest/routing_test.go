@@ -513,3 +513,31 @@ func TestJoinsWaitForTheNextOwner(t *testing.T) {
 	check(t, second.Kill())
 	joinThrough(lab.Others(second)...)
 }
+
+// Opening a personal room may raise its encryption policy, which must reach the running meeting.
+func TestPersonalRoomOnAnotherNode(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	lab := startLab(t, clusterlab.Config{Nodes: 2, Services: true, TOML: "cluster.placement = 'entry'"})
+	n1, n2 := lab.Nodes[0], lab.Nodes[1]
+	check(t, n2.WaitForServices(bounded(t)))
+	alice := newDevice(t, lab, fetchIdentityRoots(t, lab, n1), n1).signUp()
+	open := func(n *clusterlab.Node, body string) (opened wire.Meeting) {
+		eventually(t, func() error { // the appliance follows the signing keys with a delay
+			signedIn := http.Client{Transport: alice.account.Appliance(&nodeTransport{lab: lab, node: n})}
+			response := must(signedIn.Post(lab.URL+"/api/v1/meetings", "application/json", strings.NewReader(body)))(t)
+			defer response.Body.Close()
+			if text := must(io.ReadAll(response.Body))(t); response.StatusCode != http.StatusCreated || json.Unmarshal(text, &opened) != nil {
+				return fmt.Errorf("%s: %s: %s", n, response.Status, text)
+			}
+			return nil
+		})
+		return opened
+	}
+	m := newMeeting(t, lab, open(n1, `{"personal":true}`))
+	m.join("alice", through(n1), withE2EE, withoutVideo)
+	again := open(n2, `{"personal":true,"encryption":"required"}`)
+	shown := listConferences(t, n2).Conferences
+	if again.Room != m.Room || !strings.HasPrefix(again.URL, lab.URL) || len(shown) != 1 || shown[0].Node != n1.Name || shown[0].Encryption.Policy != "required" {
+		t.Errorf("opened %+v; meetings: %+v", again, shown)
+	}
+}
