@@ -38,8 +38,8 @@ func (c *mirrorConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return c.PacketConn.WriteTo(b, to)
 }
 
-// An indexTest is a protected meeting under capture. Its first participant sends a thousand audio
-// packets per second, so that it uses up a lease in four seconds.
+// An indexTest is a protected meeting under capture. Its first participant sends 2000 audio packets
+// per second, so that an isolated owner uses up its lease before it gives up the meeting.
 type indexTest struct {
 	*meeting
 	capture *capture
@@ -57,7 +57,7 @@ func startIndexTest(t *testing.T) *indexTest {
 		it.join(fmt.Sprintf("p%d", i+1), func(_ *meeting, cfg *probe.Config) {
 			cfg.Client.Conn, cfg.Client.Profiles = conn, []dtls.SRTPProtectionProfile{dtls.SRTP_AEAD_AES_128_GCM}
 			if i == 0 {
-				it.fast, cfg.AudioInterval = conn, time.Millisecond
+				it.fast, cfg.AudioInterval = conn, time.Millisecond/2
 			}
 		})
 	}
@@ -132,6 +132,8 @@ func TestNoIndexIsUsedTwice(t *testing.T) {
 			it.exceedLease()
 		},
 		"split brain": func(t *testing.T, it *indexTest) {
+			const withheld = "sotto_sfu_transport_lease_ended_total"
+			before := readMetric(t, it.owner, withheld)
 			check(t, it.lab.Partition(it.owner))
 			successor, since := it.waitForTakeover()
 			it.exceedLease()
@@ -139,6 +141,9 @@ func TestNoIndexIsUsedTwice(t *testing.T) {
 			t.Logf("after the takeover, %s sent %d packets and %s %d", it.owner, old, successor, current)
 			if old < 100 || current < leasePackets {
 				t.Error("the two nodes did not send at the same time")
+			}
+			if readMetric(t, it.owner, withheld) == before {
+				t.Error("the old owner did not reach the end of its lease")
 			}
 			check(t, it.lab.Heal())
 		},

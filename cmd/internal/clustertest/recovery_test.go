@@ -3,8 +3,11 @@
 package clustertest
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -13,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/probe"
 	"github.com/sotto-edge/sotto/internal/clusterlab"
 	"github.com/sotto-edge/sotto/internal/suite"
+	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -122,4 +126,46 @@ func TestLobbyAndBreakoutsSurvive(t *testing.T) {
 			t.Errorf("%s has the chat message of the breakout room: %t, want %t", p.Name, got, want)
 		}
 	}
+}
+
+func TestRecordingContinues(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	m := openMeeting(t, startLab(t, clusterlab.Config{TOML: "recording.enabled = true"}))
+	host := m.join("host", asHost)
+	m.join("ann")
+	check(t, host.StartRecording(bounded(t)))
+	m.waitForMedia()
+	first := m.findOwner()
+	successor := killProtectedOwner(t, m)
+	m.waitForMedia()
+	must(host.Chat(bounded(t), "the session has resumed"))(t)
+	if state := host.Recording(); !state.Active {
+		t.Fatalf("the recording has ended: %+v", state)
+	}
+	check(t, host.StopRecording(bounded(t)))
+
+	before, _ := readRecording(t, first)
+	after, dir := readRecording(t, successor)
+	if link := after.Continues; link == nil || link.ID != before.ID || link.GapSeconds <= 0 {
+		t.Errorf("the second part continues %+v, want %s and a gap", link, before.ID)
+	}
+	if len(after.Tracks) != 4 {
+		t.Errorf("the second part has %d tracks, want 4", len(after.Tracks))
+	}
+	for _, track := range after.Tracks {
+		if len(track.Files) == 0 || must(os.Stat(filepath.Join(dir, track.Files[0].Name)))(t).Size() < 1000 {
+			t.Errorf("the second part has no media of %+v", track)
+		}
+	}
+}
+
+// readRecording returns the manifest and the directory of a node's only recording.
+func readRecording(t testing.TB, n *clusterlab.Node) (manifest record.Manifest, dir string) {
+	t.Helper()
+	files := must(filepath.Glob(filepath.Join(n.DataDir, "recordings", "*", "manifest.json")))(t)
+	if len(files) != 1 {
+		t.Fatalf("%s has the recordings %v, want one", n, files)
+	}
+	check(t, json.Unmarshal(must(os.ReadFile(files[0]))(t), &manifest))
+	return manifest, filepath.Dir(files[0])
 }

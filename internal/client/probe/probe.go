@@ -109,19 +109,22 @@ func buildFrame(header string, size int) []byte {
 	return append([]byte(header), bytes.Repeat([]byte{0xaa}, max(16, size-len(header)))...)
 }
 
-// sendFrames sends frames in a loop, which starts again when a key frame is requested.
+// sendFrames sends frames in a loop, which starts again when a key frame is requested. After a delay
+// it catches up, so that the rate holds on a loaded machine.
 func (p *Participant) sendFrames(track *client.LocalTrack, frames [][]byte, interval time.Duration) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
-	for next := 0; ; {
+	for next, due := 0, time.Now().Add(interval/2); ; {
 		select {
 		case <-p.Done():
 			return
 		case <-track.KeyFrames():
 			next = 0
 		case <-ticker.C:
-			_ = track.WriteFrame(frames[next], interval) // fails while there is no path; receivers see the gap
-			next = (next + 1) % len(frames)
+			for now := time.Now(); due.Before(now); due = due.Add(interval) {
+				_ = track.WriteFrame(frames[next], interval) // fails while there is no path; receivers see the gap
+				next = (next + 1) % len(frames)
+			}
 		}
 	}
 }
