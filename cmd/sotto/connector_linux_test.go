@@ -19,7 +19,7 @@ import (
 )
 
 // TestStandaloneConnector records a Go client through a connector that is run separately, restarts
-// the group, kills the connector, and exports what was recorded.
+// the group, upgrades the appliance in place, kills the connector, and exports both recordings.
 func TestStandaloneConnector(t *testing.T) {
 	sotto, dir, connectorDir := newBinary(t), tempDir(t), tempDir(t)
 	s := sotto.serve(t, dir, baseConfig+"[recording]\nenabled = true\nconnector = true\nconnector_socket = \""+datadir.RecorderSocket(connectorDir)+"\"\n")
@@ -77,6 +77,11 @@ func TestStandaloneConnector(t *testing.T) {
 	}
 	waitFor(t, "the recorder to return", func() bool { return encryption.Status().Restarts == 1 && hasRecorder() })
 	speak()
+	if out, err := sotto.run("ctl", "-data", dir, "node", "upgrade"); err != nil {
+		t.Fatal(out)
+	}
+	waitFor(t, "the recorder to reattach", func() bool { return strings.Contains(s.output(), "recording connector reattached") })
+	speak()
 	if err := connector.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -85,13 +90,20 @@ func TestStandaloneConnector(t *testing.T) {
 		t.Error(out)
 	}
 
-	recording, exported := must(filepath.Glob(filepath.Join(dir, "recordings", "*")))(t)[0], filepath.Join(t.TempDir(), "exported")
-	if out, err := sotto.run("recording", "export", recording, exported, "-data", dir, "-service", "ediscovery", "-key-file", exportKey); err != nil {
-		t.Fatal(out)
+	recordings, packets := must(filepath.Glob(filepath.Join(dir, "recordings", "*")))(t), 0
+	for _, recording := range recordings {
+		exported := filepath.Join(t.TempDir(), "exported")
+		if out, err := sotto.run("recording", "export", recording, exported, "-data", dir, "-service", "ediscovery", "-key-file", exportKey); err != nil {
+			t.Fatal(out)
+		}
+		track := must(record.ReadManifest(exported))(t).Tracks[0]
+		if p := mediatest.NewProbe(t, filepath.Join(exported, track.Files[0].Name)); p.Codec != "opus" || track.Undecrypted > 0 {
+			t.Errorf("%+v, %+v", p, track)
+		}
+		packets += int(track.Packets)
 	}
-	track := must(record.ReadManifest(exported))(t).Tracks[0]
-	if p := mediatest.NewProbe(t, filepath.Join(exported, track.Files[0].Name)); p.Codec != "opus" || track.Packets <= 50 || track.Undecrypted > 0 {
-		t.Errorf("%+v, %+v", p, track)
+	if len(recordings) != 2 || packets <= 100 {
+		t.Errorf("%d packets in %q", packets, recordings)
 	}
 
 	s.stop()
@@ -106,7 +118,7 @@ func TestStandaloneConnector(t *testing.T) {
 			}
 		}
 		return err
-	}); err != nil || !slices.Equal(events, []string{"escrow.create by recorder", "key.release by ediscovery"}) {
+	}); err != nil || !slices.Equal(events, []string{"escrow.create by recorder", "escrow.create by recorder", "key.release by ediscovery", "key.release by ediscovery"}) {
 		t.Errorf("audit log: %q, %v", events, err)
 	}
 }
