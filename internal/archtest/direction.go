@@ -24,7 +24,7 @@ var edges = map[string][]string{
 
 // frontends are the subpackages that may import the root package of their domain, because they
 // adapt the outside world to it.
-var frontends = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true}
+var frontends = map[string]bool{"signaling/ws": true, "signaling/whip": true, "signaling/auth": true, "client/probe": true}
 
 // browserStack is for clients and tests only: the server does not use a PeerConnection.
 const browserStack = "github.com/pion/webrtc/"

@@ -53,7 +53,7 @@ func (l *Lab) AddNode(cfg NodeConfig) (n *Node, err error) {
 	n = &Node{Name: "n" + strconv.Itoa(number), Binary: cmp.Or(cfg.Binary, l.cfg.Binary), lab: l, env: cfg.Env, config: map[string]any{}}
 	base := filepath.Join(l.Dir, n.Name)
 	n.ConfigFile, n.DataDir, n.LogFile = base+".toml", base, base+".log"
-	if err := n.connect(number); err != nil {
+	if err := l.connectNode(n, number); err != nil {
 		return nil, err
 	}
 	l.Nodes = append(l.Nodes, n)
@@ -61,16 +61,16 @@ func (l *Lab) AddNode(cfg NodeConfig) (n *Node, err error) {
 	if l.balancer != nil {
 		l.balancer.addBackend(n.HTTPS())
 	}
-	return n, errors.Join(n.Configure(n.formatBaseConfig()), n.Configure(l.servicesTOML), n.Configure(l.cfg.TOML), n.Configure(cfg.TOML))
+	return n, errors.Join(n.Configure(formatBaseConfig(n)), n.Configure(l.servicesTOML), n.Configure(l.cfg.TOML), n.Configure(cfg.TOML))
 }
 
-// connect gives the node its address and ports.
-func (n *Node) connect(number int) (err error) {
-	w := n.lab.network
+// connectNode gives a node its address and ports.
+func (l *Lab) connectNode(n *Node, number int) (err error) {
+	w := l.network
 	if w == nil {
-		n.Addr = n.lab.host
+		n.Addr = l.host
 		for _, port := range []*uint16{&n.Ports.HTTPS, &n.Ports.Admin, &n.Ports.Cluster, &n.Ports.TURN} {
-			if *port, err = n.lab.reservePort(); err != nil {
+			if *port, err = l.reservePort(); err != nil {
 				return err
 			}
 		}
@@ -86,7 +86,7 @@ func (n *Node) connect(number int) (err error) {
 	return err
 }
 
-func (n *Node) formatBaseConfig() string {
+func formatBaseConfig(n *Node) string {
 	l := n.lab
 	at := func(port uint16) string { return netip.AddrPortFrom(n.Addr, port).String() }
 	text := fmt.Sprintf(`

@@ -59,7 +59,7 @@ func (n *Node) Start(ctx context.Context) error {
 		cancel(errors.New(cmd.ProcessState.String()))
 	})
 	err = Poll(ctx, func() error {
-		if n.readAnnouncedPID() != cmd.Process.Pid {
+		if readAnnouncedPID(n.DataDir) != cmd.Process.Pid {
 			return errors.New("not serving")
 		}
 		return nil
@@ -72,10 +72,10 @@ func (n *Node) Start(ctx context.Context) error {
 	return nil
 }
 
-// readAnnouncedPID returns the process ID in the node's node.json, or 0.
-func (n *Node) readAnnouncedPID() int {
+// readAnnouncedPID returns the process ID in a node's node.json, or 0.
+func readAnnouncedPID(dataDir string) int {
 	var instance struct{ PID int }
-	if text, err := os.ReadFile(filepath.Join(n.DataDir, "node.json")); err != nil || json.Unmarshal(text, &instance) != nil {
+	if text, err := os.ReadFile(filepath.Join(dataDir, "node.json")); err != nil || json.Unmarshal(text, &instance) != nil {
 		return 0
 	}
 	return instance.PID
@@ -83,7 +83,7 @@ func (n *Node) readAnnouncedPID() int {
 
 // PID returns the ID of the node's process, or 0 if it is not running. It follows in-place upgrades.
 func (n *Node) PID() int {
-	for _, pid := range []int{n.readAnnouncedPID(), int(n.process.started.Load())} {
+	for _, pid := range []int{readAnnouncedPID(n.DataDir), int(n.process.started.Load())} {
 		if n.lab.ownsProcess(pid) {
 			return pid
 		}

@@ -24,7 +24,7 @@ export const suites = {
   ],
   // make acceptance
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'relay.test.mjs', 'handover.test.mjs'],
-  cluster: ['cluster.test.mjs'],
+  cluster: ['cluster.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   screens: ['screens.test.mjs'],
