@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/client/probe"
 	"github.com/sotto-edge/sotto/internal/clusterlab"
 	"github.com/sotto-edge/sotto/internal/suite"
+	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // startRegions starts a cluster in which each node is a region of its own.
@@ -196,13 +197,13 @@ func TestCascadeSurvivesUpgradeOfEdges(t *testing.T) {
 		m.waitForMedia()
 	}
 	for _, p := range m.participants {
-		var gap time.Duration
-		for _, times := range p.Arrivals() {
+		gaps := map[wire.Source]time.Duration{}
+		for track, times := range p.Arrivals() {
 			for i := range times[1:] {
-				gap = max(gap, times[i+1].Sub(times[i]))
+				gaps[track.Source] = max(gaps[track.Source], times[i+1].Sub(times[i]))
 			}
 		}
-		t.Logf("longest media gap of %s: %v", p.Name, gap)
+		t.Logf("longest media gaps of %s: %v", p.Name, gaps)
 	}
 	if n := m.countOffers() - offers; n != 0 {
 		t.Errorf("%d offers", n)
