@@ -40,6 +40,8 @@ http {
     listen ${front} ssl;
     ssl_certificate ${cert};
     ssl_certificate_key ${key};
+    ssl_protocols TLSv1.3;
+    proxy_ssl_protocols TLSv1.3;
     location / {
       proxy_pass https://sotto;
       proxy_http_version 1.1;
