@@ -239,6 +239,16 @@ func (c *client) follow() {
 	must[*wire.ResumeOK](c, c.resumption(c.seq))
 }
 
+// sendInBackground is sendAs for a request that blocks.
+func (c *client) sendInBackground(id int64, r wire.Request) {
+	c.w.t.Helper()
+	frame, err := wire.EncodeRequest(id, r)
+	if err != nil {
+		c.w.t.Fatal(err)
+	}
+	go c.link.Receive(c.w.t.Context(), frame)
+}
+
 // answerOffer answers the last offer among the client's events, if there is one, and takes the
 // offers from them.
 func (c *client) answerOffer() {

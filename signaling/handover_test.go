@@ -185,6 +185,7 @@ func TestTakeoverExecutesEachRequestOnce(t *testing.T) {
 func TestResumeWindowAfterTakeover(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		ann, bob, cy := p.member("Ann", true), p.member("Bob", false), p.member("Cy", false)
+		bob.answerOffer()
 		cy.disconnect()
 		advanceClock(window - 10*time.Second)
 		ann.forget()
@@ -211,13 +212,27 @@ func TestResumeWindowAfterTakeover(t *testing.T) {
 	})
 }
 
+func TestLostJoinReplyLeavesNoGhost(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		ann := p.member("Ann", true)
+		p.meeting().Hold()
+		p.connect().send(&wire.Join{Version: 1, Token: p.joinToken(false), Name: "Bob"})
+		p.failOver(p.export(sfu.Copy))
+		ann.follow()
+		advanceClock(resumeGrace)
+		if joined, left := see[*wire.Joined](ann), see[*wire.Left](ann); left.Participant != joined.Participant.ID {
+			t.Errorf("%+v joined, %+v left", joined, left)
+		}
+	})
+}
+
 func TestExportWaitsForARequestInProgress(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
 		ann := p.member("Ann", true)
 		p.meeting().Hold()
 		publish := &wire.Publish{Publications: []wire.Publication{mic}}
 		release := p.media.Block("Publish")
-		go ann.sendAs(100, publish)
+		ann.sendInBackground(100, publish)
 		<-p.media.Blocked()
 		exported := make(chan Checkpoint, 1)
 		go func() { exported <- p.export(sfu.Copy) }()
@@ -253,11 +268,11 @@ func TestExportWaitsForNeitherDatabaseNorClients(t *testing.T) {
 	}, func(t *testing.T, p *nodePair) {
 		hosts := []*client{p.encrypting("Ann", true), p.encrypting("Bob", true), p.encrypting("Cy", true)}
 		door := &wire.SetDoor{Door: wire.Door{Lobby: true}}
-		go hosts[0].sendAs(100, door)
-		go hosts[1].sendAs(100, door)                // waits for the first
-		go hosts[2].sendAs(100, &wire.RecordStart{}) // waits for the fallback to plaintext
+		hosts[0].sendInBackground(100, door)
+		hosts[1].sendInBackground(100, door)                // waits for the first
+		hosts[2].sendInBackground(100, &wire.RecordStart{}) // waits for the fallback to plaintext
 		dee := p.connect()
-		go dee.sendAs(1, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Dee"}) // so does this
+		dee.sendInBackground(1, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Dee"}) // so does this
 		synctest.Wait()
 		start := time.Now()
 		p.move()
@@ -457,8 +472,8 @@ func TestClaimGuardsCreation(t *testing.T) {
 		}
 		cluster.claim = func() error { return nil }
 		ann, bob := p.connect(), p.connect()
-		go ann.send(join)
-		go bob.send(join)
+		ann.sendInBackground(1, join)
+		bob.sendInBackground(1, join)
 		advanceClock(2 * time.Second)
 		ann.drain()
 		if bob.drain(); cluster.claims.Load() != 2 || cluster.opened.Load() != 1 || len(ann.replies)+len(bob.replies) != 0 {

@@ -173,7 +173,7 @@ func (x *restoration) resume(now time.Time) {
 	for _, sess := range r.seated {
 		if w := sess.expiry; w != nil && w.timer == nil {
 			if w.hidden {
-				w.deadline = now.Add(r.svc.cfg.ResumeWindow)
+				w.deadline = now.Add(resumeWindowAfterMove(sess))
 			}
 			w.start(sess)
 		}
@@ -201,6 +201,15 @@ func (x *restoration) resume(now time.Time) {
 			_ = r.svc.public(err, "close an endpoint without a session")
 		}
 	}
+}
+
+// resumeWindowAfterMove is short for a client that has answered no offer: it has no media to lose,
+// and if its join.ok was lost it has joined again already. The room's lock is held.
+func resumeWindowAfterMove(sess *Session) time.Duration {
+	if m := &sess.media; m.offer == nil || m.offer.Number == 1 && !m.answered {
+		return min(resumeGrace, sess.svc.cfg.ResumeWindow)
+	}
+	return sess.svc.cfg.ResumeWindow
 }
 
 // resumeWait is the wait of a session without a connection for its client.
