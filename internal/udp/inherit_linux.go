@@ -2,7 +2,6 @@ package udp
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"unsafe"
 
@@ -20,7 +19,7 @@ func AdoptGroup(cfg Config, queues [][]int) (group []*Socket, err error) {
 			for _, s := range group {
 				_ = s.Close()
 			}
-			return nil, fmt.Errorf("udp: adopt an inherited socket: %w", err)
+			return nil, &listenError{"adopt the inherited socket of", s.local, err}
 		}
 	}
 	SetPaused(group, true)
