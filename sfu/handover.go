@@ -203,6 +203,9 @@ func (c *Conference) Abandon() {
 
 // captureState reads the conference's state. Only what belongs to the shards is read on their threads.
 func captureState(c *conference, mode HandoverMode) (*conferenceState, error) {
+	if mode == Freeze {
+		c.node.Candidates() // refreshes them: a successor process recognizes the socket by them
+	}
 	st := &conferenceState{ID: c.id, Media: mode != ICEOnly, SpeakerN: c.speakerN, Origin: ownAddresses(c.node)}
 	if c.recording != nil {
 		st.Recording = recordingHandover{RecordOptions: c.recordedAs, ID: c.recording.Info().ID, CheckpointAt: time.Now().UnixNano()}

@@ -1,9 +1,12 @@
+//go:build unix
+
 package sfu_test
 
 import (
 	"context"
 	"fmt"
 	"net/netip"
+	"syscall"
 	"testing"
 
 	"github.com/sotto-edge/sotto/sfu"
@@ -58,6 +61,13 @@ func buildConference(b *testing.B, name string, size int) sfu.Handover {
 	return sfu.Connected(b, h, func() netip.AddrPort { _, a := openSocket(b); return a })
 }
 
+// cpuMillis returns the CPU time that the process has used.
+func cpuMillis() float64 {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // never fails with these arguments
+	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e6
+}
+
 // BenchmarkHandover measures one round over all conferences of a node, without media.
 func BenchmarkHandover(b *testing.B) {
 	for _, shape := range []struct{ rooms, size int }{{1, 100}, {500, 2}} {
@@ -68,6 +78,7 @@ func BenchmarkHandover(b *testing.B) {
 				all[i] = buildConference(b, fmt.Sprint("room ", i), shape.size)
 				bytes += len(all[i].Expose())
 			}
+			var cpu float64 // at the start of the measurement
 			// run measures round on a node that stands by for all conferences.
 			run := func(name string, round func(b *testing.B, n *sfu.Node, standbys []*sfu.Standby)) {
 				b.Run(name, func(b *testing.B) {
@@ -79,7 +90,9 @@ func BenchmarkHandover(b *testing.B) {
 						noError(b, err)
 					}
 					b.ReportAllocs()
+					cpu = cpuMillis()
 					round(b, n, standbys)
+					b.ReportMetric((cpuMillis()-cpu)/float64(b.N), "cpu-ms/op")
 					b.ReportMetric(float64(bytes), "checkpoint-bytes")
 				})
 			}
@@ -91,6 +104,7 @@ func BenchmarkHandover(b *testing.B) {
 			}
 			run("Export", func(b *testing.B, n *sfu.Node, standbys []*sfu.Standby) {
 				activate(b, standbys)
+				cpu = cpuMillis()
 				for b.Loop() {
 					for i := range all {
 						c := n.Conference(fmt.Sprint("room ", i))
@@ -112,12 +126,14 @@ func BenchmarkHandover(b *testing.B) {
 				for b.Loop() {
 					activate(b, standbys)
 					b.StopTimer()
+					cpu -= cpuMillis()
 					for i, h := range all {
 						n.Conference(fmt.Sprint("room ", i)).Abandon()
 						var err error
 						standbys[i], err = n.Import(ctx, h)
 						noError(b, err)
 					}
+					cpu += cpuMillis()
 					b.StartTimer()
 				}
 			})

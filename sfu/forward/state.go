@@ -294,6 +294,7 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 
 // restore binds the layer to its stream and sets what is known of the stream's structure and bitrate.
 func (l *Layer) restore(s *LayerState, now int64) {
+	l.pending = make([]packet, 0, 4) // it grows as needed: a takeover restores thousands of layers at once
 	l.bind(s.SSRC)
 	l.track.sizes = l.index + 1
 	l.lastAt, l.pixels = since(s.Age, now), s.pixels

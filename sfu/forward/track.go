@@ -105,7 +105,7 @@ func (p *Peer) NewTrack(cfg TrackConfig) *Track {
 		t.setCodec(cfg.Codecs[0].Codec)
 	}
 	for i := range n {
-		t.layers = append(t.layers, &Layer{peer: p, track: t, index: i, pending: make([]packet, 0, 64)})
+		t.layers = append(t.layers, &Layer{peer: p, track: t, index: i})
 	}
 	t.demand = n - 1
 	p.tracks = append(p.tracks, t)
@@ -312,6 +312,9 @@ func (l *Layer) bind(ssrc uint32) {
 	l.reception = rtcp.Reception{SSRC: ssrc}
 	l.parser = layer.Parser{}
 	l.meter.reset()
+	if l.pending == nil {
+		l.pending = make([]packet, 0, 64)
+	}
 	if l.track.kind == rtp.KindVideo && l.nack == nil { // made once: a publisher that changes its SSRC all the time costs nothing
 		l.nack = new(rtcp.NACKGenerator)
 		l.ring = history.New(history.Config{MaxSlots: r.maxHistory})

@@ -10,7 +10,7 @@ const (
 	provenRetry      = 2 * Grain // of a check on a proven path: its answer may wait for what else the thread does
 	longestRetry     = 1600 * millisecond
 	takeoverInterval = 20 * millisecond
-	takeoverTries    = 100
+	takeoverTries    = 10 // then it backs off: a busy node must not repeat thousands of nominations
 	triesUnproven    = 5 // of a check on a path that never answered
 	triesProven      = 7
 
