@@ -59,7 +59,6 @@ func Connected(t testing.TB, h Handover, client func() netip.AddrPort) Handover 
 	if err != nil {
 		t.Fatal(err)
 	}
-	st.Origin = nil
 	for i := range st.Endpoints {
 		e := &st.Endpoints[i]
 		keys, _, _ := transporttest.Exchange(t, srtp.AEADAES128GCM, byte(i))

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -47,7 +48,12 @@ func (f *fixture) asStandby(id string) sfu.StandbyNode {
 // openSocket opens a client's socket on loopback.
 func openSocket(t testing.TB) (*net.UDPConn, netip.AddrPort) {
 	t.Helper()
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	return openSocketAt(t, net.IPv4(127, 0, 0, 1))
+}
+
+func openSocketAt(t testing.TB, ip net.IP) (*net.UDPConn, netip.AddrPort) {
+	t.Helper()
+	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: ip})
 	noError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return conn, conn.LocalAddr().(*net.UDPAddr).AddrPort()
@@ -345,6 +351,44 @@ func TestClientsThatCannotFollow(t *testing.T) {
 	_, err := conn.WriteToUDPAddrPort(check(o.ICE, "clnt"), g.node.LocalAddr())
 	noError(t, err)
 	g.until("the failure", func(e sfu.Event) bool { return e.Participant == "late" && e.State == sfu.StateFailed })
+}
+
+// A client at the previous owner's address is on its TURN server and gets an ICE restart despite a valid pair.
+func TestRelayedClientIsRestarted(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs a second loopback address")
+	}
+	f, g := start(t, inCluster(t), func(c *sfu.Config) { c.Listen = netip.MustParseAddrPort("127.0.0.2:0") }), start(t, inCluster(t))
+	var addrs []netip.AddrPort
+	for i, p := range []sfu.ParticipantID{"direct", "relayed"} {
+		ice := f.join(p).answer(1).ICE
+		conn, a := openSocketAt(t, net.IPv4(127, 0, 0, byte(1+i)))
+		agent := transporttest.NewAgent(t, a, g.node.LocalAddr(), transport.LocalParams{Ufrag: ice.Ufrag, Pwd: ice.Pwd})
+		addrs = append(addrs, a)
+		go func() { // ends with the socket
+			for buf := make([]byte, 1500); ; {
+				n, from, err := conn.ReadFromUDPAddrPort(buf)
+				if err != nil {
+					return
+				}
+				for _, reply := range agent.Receive(buf[:n], 0) {
+					_, _ = conn.WriteToUDPAddrPort(reply, from)
+				}
+			}
+		}()
+	}
+	s, err := g.node.Import(g.ctx, sfu.Connected(t, f.export(sfu.Copy), func() (a netip.AddrPort) { a, addrs = addrs[0], addrs[1:]; return a }))
+	noError(t, err)
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for len(s.Unreached()) > 0 && g.ctx.Err() == nil {
+		<-tick.C
+	}
+	_, err = s.Activate(g.ctx)
+	noError(t, err)
+	if direct, relayed := g.all("direct", sfu.EventOffer), g.all("relayed", sfu.EventOffer); len(direct) != 0 || len(relayed) != 1 {
+		t.Errorf("%d offers to the direct client, %d to the relayed one", len(direct), len(relayed))
+	}
 }
 
 // The end of the data channels is announced by the first takeover only.
