@@ -11,7 +11,7 @@ const (
 	longestRetry     = 1600 * millisecond
 	takeoverInterval = 20 * millisecond
 	takeoverTries    = 10 // then it backs off: a busy node must not repeat thousands of nominations
-	triesUnproven    = 5 // of a check on a path that never answered
+	triesUnproven    = 5  // of a check on a path that never answered
 	triesProven      = 7
 
 	consentInterval = 5 * second // RFC 7675 §5.1
