@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 )
@@ -157,7 +158,7 @@ func (h *handover) run(ctx context.Context, force bool) (err error) {
 
 // listLosses returns what an upgrade would lose and the operator must therefore accept.
 func (h *handover) listLosses() (losses []string) {
-	if kms := findChild(h.children, "kms"); kms != nil && h.cfg.KMS.Sealed && kms.State().Why == nil {
+	if kms := findChild(h.children, "kms"); kms != nil && h.cfg.KMS.Sealed && !strings.Contains(fmt.Sprint(kms.State().Why), seal.ErrSealed.Error()) {
 		losses = append(losses, "the KMS restarts sealed, and its share holders must run `sotto kms unseal` again")
 	}
 	unmovable := slices.DeleteFunc(signaling.NewHandovers(h.meetings.service).Meetings(), (*signaling.Meeting).Movable)

@@ -59,9 +59,10 @@ func (f faultySuccessor) Perform(_ context.Context, step upgrade.Step) ([]string
 // installation is a node that runs from a path whose file a test replaces.
 type installation struct {
 	*clusterlab.Node
-	t    *testing.T
-	lab  *clusterlab.Lab
-	path string
+	t      *testing.T
+	lab    *clusterlab.Lab
+	path   string
+	binary string // the real one
 }
 
 // startInstallation starts a single node on SQLite.
@@ -73,12 +74,13 @@ func startInstallation(t *testing.T, cfg clusterlab.Config) *installation {
 	cfg.Binary, cfg.Nodes, cfg.Standalone, cfg.TOML = in.path, 1, true, cfg.TOML+"\nstore = {database = \"\"}"
 	in.lab = startLab(t, cfg)
 	in.Node = in.lab.Nodes[0]
-	in.Binary = binary // for `sotto ctl`
+	in.binary = binary
 	return in
 }
 
 func (in *installation) install(program []byte) {
 	in.t.Helper()
+	in.Binary = in.binary // for `sotto ctl`
 	check(in.t, os.WriteFile(in.path+".new", program, 0o755))
 	check(in.t, os.Rename(in.path+".new", in.path))
 }
@@ -201,7 +203,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	in.failUpgrade("exit status 5", "continues unchanged")
 	in.installFaulty(upgrade.Check)
 	in.failUpgrade("unknown checkpoint version", "continues unchanged")
-	in.install(must(os.ReadFile(in.Binary))(t))
+	in.install(must(os.ReadFile(in.binary))(t))
 	valid := must(os.ReadFile(in.ConfigFile))(t)
 	check(t, os.WriteFile(in.ConfigFile, []byte("unknown_key = 1\n"), 0o600))
 	if _, body, err := in.Request(bounded(t), http.MethodPost, "/admin/v1/nodes/self/upgrade", nil); !strings.Contains(string(body), "unknown_key") {
@@ -219,7 +221,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	in.failUpgrade("exit status 3", "taken the meetings back")
 	checkUndisturbed(t, m, offers)
 
-	in.install(must(os.ReadFile(in.Binary))(t))
+	in.install(must(os.ReadFile(in.binary))(t))
 	first := upgradeNode(t, in.Node)
 	if first.Meetings != 1 || first.Sessions != 2 || len(first.Warnings) > 0 || first.PID != in.PID() || first.PID == original {
 		t.Errorf("result %+v, process %d", first, in.PID())
@@ -270,6 +272,11 @@ func TestUpgradeInPlace(t *testing.T) {
 		t.Errorf("%d frames were not encrypted end to end", n)
 	}
 
+	history := ctl(t, in.Node, "activity", "--kind", "admin")
+	if strings.Count(history, "server.started") != 1 || !strings.Contains(history, "server.upgraded") || strings.Contains(history, "server.stopped") {
+		t.Errorf("activity log:\n%s", history)
+	}
+
 	check(t, syscall.Kill(original, syscall.SIGTERM))
 	eventually(t, func() error {
 		if pid := in.PID(); pid != 0 {
@@ -300,7 +307,9 @@ func TestSuccessorDiesWhileActivating(t *testing.T) {
 func TestUpgradeWithKernelPrograms(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	needNamespaces(t)
-	in := startInstallation(t, clusterlab.Config{TOML: "media = {shards = 2}\nturn = {enabled = true, engine = \"tcx\", tls_listen = \":0\"}"})
+	in := startInstallation(t, clusterlab.Config{Manual: true, TOML: "media = {shards = 2}\nturn = {enabled = true, engine = \"tcx\", tls_listen = \":0\"}"})
+	check(t, in.Configure(fmt.Sprintf("server = {url = %q}", in.URL))) // which names the ICE-TCP port
+	check(t, in.Start(bounded(t)))
 	m := startMeeting(t, in.lab, 2)
 	overTCP := m.join("tcp", func(_ *meeting, cfg *probe.Config) { cfg.Client.TCP = true })
 	withData := m.join("data", withRejoin, func(_ *meeting, cfg *probe.Config) { cfg.Client.Data, cfg.NoAudio = true, true })
@@ -367,7 +376,7 @@ func TestUpgradeDoesNotSealTheKMSUnasked(t *testing.T) {
 	check(t, in.Start(bounded(t)))
 	for _, share := range regexp.MustCompile(`(?m)^ +\d+ +(\S.*)$`).FindAllStringSubmatch(printed, -1) {
 		eventually(t, func() error {
-			unseal := exec.CommandContext(t.Context(), in.Binary, "kms", "unseal", "--data", dir)
+			unseal := exec.CommandContext(t.Context(), in.binary, "kms", "unseal", "--data", in.DataDir)
 			unseal.Stdin = strings.NewReader(share[1] + "\n")
 			if out, err := unseal.CombinedOutput(); err != nil {
 				return fmt.Errorf("%w: %s", err, out)
@@ -376,10 +385,11 @@ func TestUpgradeDoesNotSealTheKMSUnasked(t *testing.T) {
 		})
 	}
 	eventually(t, func() error {
-		if readMetric(t, in.Node, "sotto_service_ready") == 0 {
-			return errors.New("the KMS is sealed")
+		_, status, err := in.Request(t.Context(), http.MethodGet, "/readyz", nil)
+		if !strings.Contains(string(status), "no token issuer") || strings.Contains(string(status), "sealed") {
+			return errors.Join(fmt.Errorf("status %q", status), err)
 		}
-		return nil
+		return nil // unsealed, though not ready
 	})
 	in.failUpgrade("sotto kms unseal", "-force")
 	if result := upgradeNode(t, in.Node, "--force"); len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "sealed") {
