@@ -519,7 +519,7 @@ func TestPersonalRoomOnAnotherNode(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	lab := startLab(t, clusterlab.Config{Nodes: 2, Services: true, TOML: "cluster.placement = 'entry'"})
 	n1, n2 := lab.Nodes[0], lab.Nodes[1]
-	check(t, n2.WaitForServices(bounded(t)))
+	check(t, clusterlab.WaitForServices(bounded(t), n2))
 	alice := newDevice(t, lab, fetchIdentityRoots(t, lab, n1), n1).signUp()
 	open := func(n *clusterlab.Node, body string) (opened wire.Meeting) {
 		eventually(t, func() error { // the appliance follows the signing keys with a delay
