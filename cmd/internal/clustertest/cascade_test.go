@@ -230,3 +230,18 @@ func TestCascadeWithWHIPAndWHEP(t *testing.T) {
 	publishOverWHIP(t, m)
 	eventually(t, func() error { return far.CheckMedia(2, since) })
 }
+
+// With TURN on the media port, the eBPF packet filter drops datagrams from unknown sources.
+func TestCascadePassesThePacketFilter(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	needNamespaces(t)
+	lab := startLab(t, clusterlab.Config{Nodes: 2, TOML: `cluster.cascade_threshold = 1
+turn = {enabled = true, shared_ports = true, guard = true, engine = "auto"}`})
+	if readMetric(t, lab.Nodes[0], "sotto_turn_guard_interfaces") == 0 {
+		t.Skip("needs eBPF")
+	}
+	m := startMeeting(t, lab, 2)
+	if nodes := m.findMediaNodes(lab.Nodes[0]); nodes["p1"] == nodes["p2"] {
+		t.Errorf("media nodes: %v", nodes)
+	}
+}
