@@ -3,7 +3,9 @@ package sfu
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
@@ -31,9 +33,17 @@ func NewCascade(n *Node, name string) *Cascade {
 // node has lost its trunk keys.
 func (x *Cascade) Process() uint64 { return x.process }
 
-// AddKey accepts trunk datagrams with a key, which must never be added again. If node is not empty,
-// that node's tracks are pulled with this key from its media port at addr.
+// AddKey accepts trunk datagrams with a key, which must never be added again. addr is the other
+// node's media port, which the Guard admits. If node is not empty, that node's tracks are pulled
+// with this key.
 func (x *Cascade) AddKey(k trunk.Key, node string, addr netip.AddrPort) error {
+	d := &x.node.places
+	d.mu.Lock()
+	if _, used := d.trunks[k.ID()]; !used {
+		d.trunks[k.ID()] = addr
+		d.guard.Admit(addr)
+	}
+	d.mu.Unlock()
 	for _, s := range x.node.shards {
 		if err := s.call(func(int64) error {
 			if !s.router.Trunks().AddKey(k, node, addr) {
@@ -51,6 +61,14 @@ func (x *Cascade) AddKey(k trunk.Key, node string, addr netip.AddrPort) error {
 func (x *Cascade) RemoveKey(id uint32) {
 	for _, s := range x.node.shards {
 		s.post(func(int64) { s.router.Trunks().RemoveKey(id) })
+	}
+	d := &x.node.places
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	addr, known := d.trunks[id]
+	delete(d.trunks, id)
+	if known && !slices.Contains(slices.Collect(maps.Values(d.trunks)), addr) {
+		d.guard.Forget(addr)
 	}
 }
 

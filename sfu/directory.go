@@ -29,10 +29,12 @@ type directory struct {
 	rows     rows
 	sessions map[transport.SessionID]*shard
 	guard    Guard
+	trunks   map[uint32]netip.AddrPort // other nodes' media ports, by the ID of a trunk key
 }
 
 func (d *directory) init() {
 	d.rows, d.sessions = newRows(), make(map[transport.SessionID]*shard)
+	d.trunks = make(map[uint32]netip.AddrPort)
 	d.changed, d.guard = make(chan struct{}, 1), nobodyAtTheDoor{}
 }
 

@@ -28,4 +28,7 @@ func (n *Node) Guard(g Guard) {
 	for a := range d.rows[udp.Wire] {
 		g.Admit(a)
 	}
+	for _, a := range d.trunks {
+		g.Admit(a)
+	}
 }

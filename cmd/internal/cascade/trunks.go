@@ -33,8 +33,8 @@ const (
 	upgradeRetryTimeout  = 3 * time.Second
 )
 
-// trunkOffer is the only message of the trunk protocol. The accepting node sends it once it has
-// installed the connection's key.
+// trunkOffer is the only message of the trunk protocol. The dialing node sends its own first, and
+// the accepting node answers once it has installed the connection's key.
 type trunkOffer struct {
 	MediaPort uint16
 	Process   uint64
@@ -147,25 +147,37 @@ func (k *trunkKeys) fetchKey(ctx context.Context, id node.ID) (offer trunkOffer,
 		return offer, err
 	}
 	defer conn.Close()
+	if err := k.sendOffer(conn); err != nil {
+		return offer, err
+	}
 	if err := readHandshake(conn, &offer); err != nil {
 		return offer, err
 	}
-	remote, err := netip.ParseAddrPort(conn.RemoteAddr().String())
-	if err != nil {
-		return offer, err
-	}
-	return offer, k.installKey(conn, true, netip.AddrPortFrom(remote.Addr().Unmap(), offer.MediaPort))
+	return offer, k.installKey(conn, true, offer)
 }
 
 // serve gives another node a key for pulling from this one.
 func (k *trunkKeys) serve(_ context.Context, conn *link.Conn) error {
-	if err := k.installKey(conn, false, netip.AddrPort{}); err != nil {
+	var offer trunkOffer
+	if err := readHandshake(conn, &offer); err != nil {
 		return err
 	}
+	if err := k.installKey(conn, false, offer); err != nil {
+		return err
+	}
+	return k.sendOffer(conn)
+}
+
+func (k *trunkKeys) sendOffer(conn *link.Conn) error {
 	return writeHandshake(conn, trunkOffer{MediaPort: k.media.Node.LocalAddr().Port(), Process: k.media.cascade.Process()})
 }
 
-func (k *trunkKeys) installKey(conn *link.Conn, dialed bool, addr netip.AddrPort) error {
+func (k *trunkKeys) installKey(conn *link.Conn, dialed bool, offer trunkOffer) error {
+	remote, err := netip.ParseAddrPort(conn.RemoteAddr().String())
+	if err != nil {
+		return err
+	}
+	addr := netip.AddrPortFrom(remote.Addr().Unmap(), offer.MediaPort)
 	state := conn.ConnectionState()
 	secret, err := state.ExportKeyingMaterial(keyLabel, nil, trunk.SecretSize)
 	if err != nil {
