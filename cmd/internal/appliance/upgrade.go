@@ -1,7 +1,6 @@
 package appliance
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -136,7 +135,7 @@ func (h *handover) run(ctx context.Context, force bool) (err error) {
 	}
 	h.handedOver.Store(true)
 	h.meetings.activity.running.Store(false)
-	h.warn("", h.opts.Process.HandOver(h.successor))
+	h.warn("hand over", h.opts.Process.HandOver(h.successor))
 	grace := time.After(handshakeGrace)
 	defer func() { <-grace }()
 	h.warn("stop replication", h.stopAnnouncing())
@@ -147,12 +146,10 @@ func (h *handover) run(ctx context.Context, force bool) (err error) {
 	if h.cluster != nil {
 		h.cluster.pause()
 	}
-	if h.warn("", h.do(ctx, upgradeStepTimeout, upgrade.Serve, nil)) {
-		return nil
-	}
+	h.warn("start serving", h.do(ctx, upgradeStepTimeout, upgrade.Serve, nil))
 	h.warn("close the media steering", h.meetings.steering.close())
 	h.warn("stop the child services", h.exclusive.Stop())
-	h.warn("", h.do(ctx, upgradeStepTimeout, upgrade.Finish, nil))
+	h.warn("start the child services", h.do(ctx, upgradeStepTimeout, upgrade.Finish, nil))
 	return nil
 }
 
@@ -296,10 +293,9 @@ func (h *handover) do(ctx context.Context, timeout time.Duration, step upgrade.S
 	return err
 }
 
-// warn adds an error that cannot undo the upgrade to the result, and reports whether there is one.
-func (h *handover) warn(operation string, err error) bool {
+// warn adds an error that cannot undo the upgrade to the result.
+func (h *handover) warn(operation string, err error) {
 	if err != nil {
-		h.result.Warnings = append(h.result.Warnings, cmp.Or(operation, "complete the hand-over")+": "+oneLine(err))
+		h.result.Warnings = append(h.result.Warnings, operation+": "+oneLine(err))
 	}
-	return err != nil
 }

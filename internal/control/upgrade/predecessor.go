@@ -30,18 +30,21 @@ type Handler interface {
 }
 
 // Follow reports that this process is ready, and performs the predecessor's steps until the last.
-// After an error the caller must exit; Main passes its error on to the predecessor.
+// Once it has the meetings, it no longer depends on the predecessor. After an error the caller must
+// exit; Main passes its error on to the predecessor.
 func (p *Predecessor) Follow(ctx context.Context, version string, h Handler) error {
 	defer context.AfterFunc(ctx, func() { _ = p.channel.conn.SetReadDeadline(time.Unix(1, 0)) })()
+	var step Step
 	for done := (message{Kind: kindDone, Text: version}); ; {
-		if err := p.channel.send(done, nil); err != nil {
-			return fmt.Errorf("answer the previous process: %w", err)
+		_ = p.channel.send(done, nil) // the next read fails too
+		next, err := p.loadCheckpoints(ctx, h)
+		if alone, ok := stepsWithoutPredecessor[step]; err != nil && ok && ctx.Err() == nil {
+			next, err = alone, nil
 		}
-		step, err := p.loadCheckpoints(ctx, h)
 		if err != nil {
 			return err
 		}
-		done = message{Kind: kindDone}
+		step, done = next, message{Kind: kindDone}
 		if done.Warnings, err = h.Perform(ctx, step); err != nil {
 			return err
 		}
@@ -53,6 +56,9 @@ func (p *Predecessor) Follow(ctx context.Context, version string, h Handler) err
 		}
 	}
 }
+
+// stepsWithoutPredecessor maps a step to the one that follows it if the predecessor is gone.
+var stepsWithoutPredecessor = map[Step]Step{Activate: Serve, Serve: Finish}
 
 // loadCheckpoints passes checkpoints to the handler until a step is requested.
 func (p *Predecessor) loadCheckpoints(ctx context.Context, h Handler) (Step, error) {

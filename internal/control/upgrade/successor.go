@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -55,6 +56,7 @@ type Successor struct {
 
 	cmd     *exec.Cmd
 	channel *channel
+	serving bool // since HandOver: it has the meetings and is never killed
 }
 
 // StartSuccessor runs the file that is now at this process's path, with the same arguments and
@@ -132,6 +134,7 @@ func (p *Process) sendInheritance(c *channel, in Inheritance) error {
 // HandOver makes the successor the process that the supervisor watches.
 func (p *Process) HandOver(s *Successor) error {
 	signal.Notify(p.lateSignals, forwardedSignals...)
+	s.serving = true
 	p.successorPID.Store(int64(s.PID()))
 	if _, err := p.serverEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(s.PID()))); err != nil {
 		return fmt.Errorf("notify the supervisor: %w", err)
@@ -144,7 +147,7 @@ func (s *Successor) PID() int { return s.cmd.Process.Pid }
 
 // Do performs a step and returns the successor's warnings. Unless produce is nil, it first calls
 // produce, which passes the step's checkpoints to send, from any goroutines. After an error the
-// successor has exited.
+// successor has exited, unless it was handed over to; it then completes the steps by itself.
 func (s *Successor) Do(ctx context.Context, step Step, produce func(send func(checkpoint []byte) error) error) (warnings []string, err error) {
 	done, err := s.exchange(ctx, func() error {
 		if produce != nil {
@@ -172,6 +175,10 @@ func (s *Successor) exchange(ctx context.Context, send func() error) (message, e
 	answer, _, err := s.channel.receive()
 	if sendErr == nil && err == nil && answer.Kind == kindDone {
 		return answer, nil
+	}
+	if s.serving {
+		s.Close()
+		return message{}, fmt.Errorf("the new process did not confirm: %w", cmp.Or(context.Cause(ctx), sendErr, err, errors.New(answer.Text)))
 	}
 	exited := err != nil && !errors.Is(err, os.ErrDeadlineExceeded)
 	s.Kill()

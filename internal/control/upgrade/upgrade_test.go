@@ -2,10 +2,12 @@ package upgrade
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -109,4 +111,28 @@ func FuzzReadMessage(f *testing.F) {
 			t.Errorf("payload %q is not in the frame", m.payload)
 		}
 	})
+}
+
+type stepRecorder struct {
+	emptyHandler
+	steps []Step
+}
+
+func (r *stepRecorder) Perform(_ context.Context, step Step) ([]string, error) {
+	r.steps = append(r.steps, step)
+	return nil, nil
+}
+
+func TestSuccessorGoesOnAloneOnlyAfterActivation(t *testing.T) {
+	for last, want := range map[Step][]Step{Import: {Import}, Activate: {Activate, Serve, Finish}} {
+		from, to := openChannels(t)
+		if err := errors.Join(from.send(message{Kind: string(last)}, nil), from.conn.CloseWrite()); err != nil {
+			t.Fatal(err)
+		}
+		var recorder stepRecorder
+		err := (&Predecessor{process: new(Process), channel: to}).Follow(t.Context(), "test", &recorder)
+		if !slices.Equal(recorder.steps, want) || (err == nil) != (last == Activate) {
+			t.Errorf("after %s: steps %v, error %v", last, recorder.steps, err)
+		}
+	}
 }
