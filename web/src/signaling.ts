@@ -58,7 +58,7 @@ const takeoverRetriesMs = [0, 100];
 const queuedRequests = 64;
 const backoffMs = [300, 1000, 2000, 4000];
 const temporaryCodes: ReadonlySet<string> = new Set(['network', 'internal', 'rate_limited', 'too_many', 'unavailable']);
-const serviceRestart = 1012; // close code: the meeting is changing nodes
+const movingCloseCodes: readonly number[] = [1012, closeCodes.moved]; // the meeting is changing nodes
 
 /** The wait before attempt n (from 0): 0.3, 1, 2, 4, 4 … s, give or take a fifth, so that a room does not come back as one. */
 export function backoff(attempt: number, random: () => number): number {
@@ -136,7 +136,7 @@ export class Signaling {
       this.pending.set(id, pending); // before the socket opens: who leaves until then ends this, too
       this.connect({
         opened: () => this.send(id, pending),
-        failed: (code) => fail(new Failure('network', '', code === serviceRestart ? 100 : 0)),
+        failed: (code) => fail(new Failure('network', '', movingCloseCodes.includes(code) ? 100 : 0)),
       });
     });
   }

@@ -33,6 +33,8 @@ export const closeCodes = {
   removed: 4003,
   /** the session ended on the server; join again */
   expired: 4004,
+  /** the meeting moved to another server; resume or knock again at once */
+  moved: 4005,
 } as const;
 
 // Requests, sent with an id by the client.

@@ -3227,7 +3227,8 @@ var Nr = "sotto.v1", Pr = {
 	takenOver: 4001,
 	slow: 4002,
 	removed: 4003,
-	expired: 4004
+	expired: 4004,
+	moved: 4005
 }, Ir = 4096, Lr = class {
 	keys;
 	hooks;
@@ -6834,7 +6835,7 @@ var $d = /* @__PURE__ */ new Map([
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), df = 1012;
+]), df = [1012, Fr.moved];
 function ff(e, t) {
 	let n = lf[Math.min(e, lf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
@@ -6895,7 +6896,7 @@ var hf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", e === df ? 100 : 0))
+				failed: (e) => r(new i("network", "", df.includes(e) ? 100 : 0))
 			});
 		});
 	}

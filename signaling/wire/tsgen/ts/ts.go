@@ -125,6 +125,7 @@ export const limits = {
 		{"slow", "CloseSlow", wire.CloseSlow},
 		{"removed", "CloseRemoved", wire.CloseRemoved},
 		{"expired", "CloseExpired", wire.CloseExpired},
+		{"moved", "CloseMoved", wire.CloseMoved},
 	} {
 		g.comment("  ", g.docs[c.source])
 		fmt.Fprintf(&g.out, "  %s: %d,\n", c.name, c.value)
