@@ -42,7 +42,7 @@ type Static struct {
 // to other hosts.
 type TURN struct {
 	Enabled         bool     `toml:"enabled" doc:"Run a TURN server. Participants receive credentials for it when they join a meeting."`
-	Listen          string   `toml:"listen" doc:"Listen address for TURN over UDP and TCP. An empty host means every address that the machine has at startup."`
+	Listen          string   `toml:"listen" doc:"Listen address for TURN over UDP and TCP. An empty host means every address of the machine, including those added later."`
 	TLSListen       string   `toml:"tls_listen" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
 	SharedPorts     bool     `toml:"shared_ports" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
 	Realm           string   `toml:"realm" doc:"Authentication realm of users and secrets."`
@@ -60,9 +60,12 @@ type TURN struct {
 	TotalBytes      int      `toml:"total_bytes_per_second" doc:"Bandwidth limit for all users together. 0 means no limit."`
 	Engine          string   `toml:"engine" doc:"Engine that relays channels bound over UDP. \"auto\": eBPF in the kernel where it is permitted and the interface supports it, otherwise \"batch\". \"tcx\": eBPF in the kernel; startup fails if it is unavailable. \"xdp\": like \"tcx\", but in the network driver where supported, which costs less CPU; some drivers are known to fail with XDP, so test yours. \"batch\": batched relaying in user space. \"off\": no offload; the TURN server relays each packet. The doctor command reports the engine in use."`
 	Guard           bool     `toml:"guard" doc:"Filter UDP traffic to turn.listen with eBPF. From sources without an allocation, packets other than STUN are dropped and STUN is limited to 100 packets/s per address. Clients with an allocation are never filtered. Takes effect only while the kernel relays."`
-	AllowSources    []string `toml:"allow_sources" doc:"Source networks that are exempt from the guard's rate limit."`
+	AllowSources    []string `toml:"allow_sources" doc:"Source networks that are exempt from the rate limits of the guard and the server."`
 	DenySources     []string `toml:"deny_sources" doc:"Source networks that may not use TURN over any transport, with or without the guard. They can still join meetings. The longest matching prefix of deny_sources and allow_sources applies."`
 	Realms          []Realm  `toml:"realms" doc:"Additional realms, each a [[turn.realms]] table with these keys: name; serves (the local addresses, TLS server names and origins that select the realm); and its own users, secrets, allow_peers, deny_peers, allocations, user_allocations, user_bytes_per_second and total_bytes_per_second."`
+
+	// The keys of embedded structs belong to the same table.
+	TURNNetwork
 }
 
 // The engines of TURN.
@@ -218,6 +221,7 @@ func Default() Config {
 				Listen: ":3478", TLSListen: ":5349", SharedPorts: true, Realm: "sotto", Users: []string{}, Secrets: []string{}, RelayAddresses: []string{},
 				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, Engine: EngineAuto,
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
+				TURNNetwork: defaultTURNNetwork(),
 			},
 			Encryption: Encryption{Default: "preferred"},
 			Cluster:    defaultCluster(),

@@ -46,9 +46,11 @@ func sections(of any) iter.Seq[section] {
 
 func (s section) entries() iter.Seq[entry] {
 	return func(yield func(entry) bool) {
-		for i := range s.value.NumField() {
-			f := s.value.Type().Field(i)
-			if !yield(entry{key: s.name + "." + f.Tag.Get("toml"), doc: f.Tag.Get("doc"), value: s.value.Field(i)}) {
+		for _, f := range reflect.VisibleFields(s.value.Type()) {
+			if f.Anonymous {
+				continue // its fields follow, as keys of the same table
+			}
+			if !yield(entry{key: s.name + "." + f.Tag.Get("toml"), doc: f.Tag.Get("doc"), value: s.value.FieldByIndex(f.Index)}) {
 				return
 			}
 		}
