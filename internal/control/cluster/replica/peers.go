@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,7 @@ type peers struct {
 	changed  func() // a connection or the membership has changed
 
 	mu       sync.Mutex
+	started  time.Time // zero before run
 	dialing  map[node.ID]bool
 	outbound map[node.ID]*conn
 	inbound  map[node.ID]*conn
@@ -36,6 +38,19 @@ func (p *peers) get(id node.ID) *conn {
 		return c
 	}
 	return nil
+}
+
+// settled reports whether the first dials have had their time. Standbys that were chosen earlier
+// would be in the order of their handshakes.
+func (p *peers) settled() bool {
+	p.mu.Lock()
+	started := p.started
+	p.mu.Unlock()
+	if started.IsZero() || time.Since(started) >= dialTimeout {
+		return !started.IsZero()
+	}
+	self := p.cfg.Members.Self().ID
+	return !slices.ContainsFunc(p.cfg.Members.List(), func(n node.Info) bool { return n.ID != self && n.Eligible() && p.get(n.ID) == nil })
 }
 
 // ask sends a request to a node. The status is statusRetry if no reply arrives.
@@ -54,6 +69,9 @@ func (p *peers) run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { p.accept(ctx, &wg) })
 	defer p.cfg.Listener.Close()
+	p.mu.Lock()
+	p.started = time.Now()
+	p.mu.Unlock()
 	self := p.cfg.Members.Self().ID
 	for {
 		changed := p.cfg.Members.Changed()

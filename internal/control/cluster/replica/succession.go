@@ -36,7 +36,7 @@ type iceState struct {
 
 // choose returns the standbys that the meeting should have now.
 func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
-	if m.suspended.Load() || !meeting.Movable() {
+	if m.suspended.Load() || !meeting.Movable() || !m.peers.settled() {
 		return nil
 	}
 	now := time.Now()
