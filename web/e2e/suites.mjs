@@ -7,6 +7,7 @@ export const suites = {
   gate: [
     'meeting.test.mjs',
     'screens.test.mjs',
+    'cluster.test.mjs',
     'e2ee.test.mjs',
     'e2ee-go.test.mjs',
     'hostile.test.mjs',
