@@ -144,16 +144,39 @@ func (s *Server) hand(b []byte, a *allocation, from source, whole bool) []byte {
 // submit gives a request to the library. It returns what is to be read from the client's own socket.
 func (s *Server) submit(r *request, steps ...step) []byte {
 	r.steps = steps[1:]
-	if steps[0].to == r.key {
-		s.begin(r.key, r)
-		return steps[0].b
+	if steps[0].to != r.key {
+		s.next(r, steps[0])
+		return nil
 	}
-	s.next(r, steps[0])
-	return nil
+	signed := r.sign(steps[0], r.signer, s.realms[0].name)
+	if signed != nil {
+		s.begin(r.key, r)
+	}
+	return signed
 }
 
+// sign returns a step as pion/turn accepts it. If that is too long, it refuses the request and
+// returns nil.
+func (r *request) sign(st step, signer *pionturn.Signer, realm string) []byte {
+	signed := signer.Sign(bytes.Clone(st.b), r.realm.id(r.user), realm)
+	if len(signed) >= mtu-4 {
+		r.fail(codeBadRequest)
+		return nil
+	}
+	return signed
+}
+
+// next queues a step for the annex.
 func (s *Server) next(r *request, st step) {
-	if !s.annex.push(queued{b: st.b, to: st.to, r: r}) && r.method == methodAllocate {
+	if signed := r.sign(st, s.signer, s.realms[0].name); signed != nil {
+		if s.annex.push(queued{b: signed, to: st.to, r: r}) {
+			return
+		}
+		if r.stream { // other clients retransmit
+			r.fail(codeInsufficient)
+		}
+	}
+	if r.method == methodAllocate {
 		s.mu.Lock()
 		delete(s.madeUp, r.key)
 		s.mu.Unlock()
@@ -176,10 +199,10 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 			}
 		}
 		var steps []step
-		if r.family != 0 { // the other family is not to be had
-			steps = append(steps, step{to, s.sign(m, raw, r, familyAttr(r.family), nil)})
+		if r.family != 0 {
+			steps = append(steps, step{to, r.rewrite(m, raw, familyAttr(r.family), nil)})
 		} else {
-			steps = append(steps, step{to, s.sign(m, raw, r, nil, nil)})
+			steps = append(steps, step{to, r.rewrite(m, raw, nil, nil)})
 		}
 		if r.bothFamilies && r.family == 0 {
 			if held != nil {
@@ -187,11 +210,11 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 					second = other.inner
 				}
 			}
-			steps = append(steps, step{second, s.sign(m, raw, r, familyAttr(6), nil)})
+			steps = append(steps, step{second, r.rewrite(m, raw, familyAttr(6), nil)})
 		}
 		return s.submit(r, steps...)
 	case methodConnectionBind:
-		return s.submit(r, step{r.key, s.sign(m, raw, r, nil, nil)})
+		return s.submit(r, step{r.key, r.rewrite(m, raw, nil, nil)})
 	case methodRefresh:
 		if r.moving != nil {
 			held = r.moving
@@ -204,7 +227,7 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 				other = nil
 			}
 		}
-		steps := []step{{held.inner, s.sign(m, raw, r, nil, nil)}}
+		steps := []step{{held.inner, r.rewrite(m, raw, nil, nil)}}
 		if other != nil {
 			steps = append(steps, step{other.inner, steps[0].b})
 		}
@@ -213,12 +236,12 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 	// The rest names peers: each is for the allocation of its family.
 	other := held.other.Load()
 	if other == nil {
-		return s.submit(r, step{held.inner, s.sign(m, raw, r, nil, nil)})
+		return s.submit(r, step{held.inner, r.rewrite(m, raw, nil, nil)})
 	}
 	var steps []step
 	for _, a := range []*allocation{held, other} {
 		mine := false
-		b := s.sign(m, raw, r, nil, func(t stun.AttrType, v []byte) bool {
+		b := r.rewrite(m, raw, nil, func(t stun.AttrType, v []byte) bool {
 			if t != attrXORPeerAddress {
 				return true
 			}
@@ -232,7 +255,7 @@ func (s *Server) route(m *stun.Message, raw []byte, r *request, held *allocation
 		}
 	}
 	if len(steps) == 0 {
-		return s.submit(r, step{held.inner, s.sign(m, raw, r, nil, nil)}) // it is answered 400
+		return s.submit(r, step{held.inner, r.rewrite(m, raw, nil, nil)}) // it is answered 400
 	}
 	return s.submit(r, steps...)
 }

@@ -58,6 +58,7 @@ const (
 	codeUnsupportedProtocol = 442
 	codePeerFamilyMismatch  = 443
 	codeQuotaReached        = 486
+	codeServerError         = 500
 	codeInsufficient        = 508
 )
 
@@ -67,7 +68,7 @@ var reasons = map[int]string{
 	codeFamilyNotSupported: "Address Family not Supported", codeWrongCredentials: "Wrong Credentials",
 	codeUnsupportedProtocol: "Unsupported Transport Protocol", codeQuotaReached: "Allocation Quota Reached",
 	codeInsufficient: "Insufficient Capacity", codeMobilityForbidden: "Mobility Forbidden",
-	codePeerFamilyMismatch: "Peer Address Family Mismatch",
+	codePeerFamilyMismatch: "Peer Address Family Mismatch", codeServerError: "Server Error",
 }
 
 // understood are the comprehension-required attributes that a request may carry.

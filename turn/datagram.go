@@ -18,6 +18,7 @@ type datagrams struct {
 	pionturn.NoDeadlines
 
 	server *Server
+	signer *pionturn.Signer
 	socket Socket
 	local  net.Addr
 	at     netip.AddrPort
@@ -46,7 +47,7 @@ func (d *datagrams) ReadFrom(b []byte) (int, net.Addr, error) {
 			continue
 		}
 		k := key{client: path.Remote, server: d.at}
-		forward, answer := d.server.receive(d.buf[:n], source{key: k, transport: UDP, path: path, port: d})
+		forward, answer := d.server.receive(d.buf[:n], source{key: k, transport: UDP, path: path, port: d, signer: d.signer})
 		if answer != nil {
 			d.deliver(answer, path)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/udp"
 	"github.com/sotto-edge/sotto/turn/auth"
-	"github.com/sotto-edge/sotto/turn/policy"
+	"github.com/sotto-edge/sotto/turn/internal/pionturn"
 )
 
 var errForbidden = errors.New("turn: the peer is not allowed")
@@ -21,7 +21,8 @@ type source struct {
 	transport Transport
 	path      udp.Path
 	port      port
-	name      string // of the server, as the client has said it over TLS
+	signer    *pionturn.Signer // of the instance that serves the port
+	name      string           // of the server, as the client has said it over TLS
 }
 
 // port is where frames for a client leave.
@@ -41,7 +42,8 @@ type request struct {
 	fingerprint  bool
 	dontFragment bool
 	bothFamilies bool
-	family       byte // 4 or 6: the only one of both that is to be had
+	family       byte          // 4 or 6 if the server chose it: the default, or the only available one of both
+	lifetime     time.Duration // of Allocate and Refresh
 	mobile       bool
 	reserves     bool        // the port beside an even one, too
 	moving       *allocation // it comes from another 5-tuple than before
@@ -76,49 +78,41 @@ func (s *Server) receive(b []byte, from source) (forward, answer []byte) {
 		s.counters.denied.Add(1)
 		return nil, nil
 	}
-	if !s.patience(held).Take(from.client.Addr(), time.Now()) {
+	if !s.limiter.admit(&m, from, held) {
 		s.counters.rateLimited.Add(1)
+		if st, ok := from.port.(*stream); ok && from.stream {
+			_ = st.Conn.Close() // so that the client stops waiting for the response
+		}
 		return nil, nil
 	}
 	switch m.Type.Method() {
 	case stun.MethodBinding:
-		return nil, s.binding(&m, b, from)
+		s.counters.bindings.Add(1)
+		return nil, s.network.topology.Load().answerBinding(&m, b, from)
 	case methodAllocate, methodRefresh, methodCreatePermission, methodChannelBind, methodConnect, methodConnectionBind:
 	default:
 		s.counters.malformed.Add(1)
+		if from.stream {
+			return nil, newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx).errorCode(codeBadRequest)
+		}
 		return nil, nil
 	}
 	r, answer := s.authenticate(&m, b, from, held)
 	if answer != nil {
 		return nil, answer
 	}
+	s.limiter.refund(from, held)
 	if code, extra := s.check(&m, b, r, held); code != 0 {
 		return nil, r.refuse(m.Type.Method(), code, extra)
 	}
 	return s.route(&m, b, r, held), nil
 }
 
-// binding answers who asks for an address (RFC 8489 §6.3.1).
-func (s *Server) binding(m *stun.Message, raw []byte, from source) []byte {
-	s.counters.bindings.Add(1)
-	a := newMessage(stun.NewType(stun.MethodBinding, stun.ClassSuccess), m.Tx)
-	if unknown := unknownAttributes(raw, inBindings); len(unknown) > 0 {
-		a = newMessage(stun.NewType(stun.MethodBinding, stun.ClassError), m.Tx).bareError(codeUnknownAttribute)
-		a = a.add(stun.AttrUnknownAttributes, unknown)
-	} else {
-		a = a.addXORAddress(stun.AttrXORMappedAddress, from.client)
-	}
-	if m.HasFingerprint() {
-		a = a.fingerprint()
-	}
-	return a
-}
-
 // indication lets through what may be sent to peers (RFC 8656 §11.2). Of somebody without an allocation, any other than Send, and
 // one with attributes that are not understood (RFC 8489 §6.3.2), it is dropped.
 func (s *Server) indication(m *stun.Message, raw []byte, from source) []byte {
 	a := s.table.get(from.key)
-	if m.Type.Method() != methodSend || a == nil || len(unknownAttributes(raw, understood)) > 0 {
+	if m.Type.Method() != methodSend || a == nil || a.rel.tcp || len(unknownAttributes(raw, understood)) > 0 {
 		s.counters.strayIndications.Add(1)
 		return nil
 	}
@@ -201,8 +195,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	if named := s.named(string(realmName)); named != nil {
 		of = named
 	}
-	_, strong := m.Attr(stun.AttrMessageIntegritySHA256)
-	if !strong && !m.HasIntegrity() {
+	if !hasIntegrity(m) {
 		s.counters.unauthenticated.Add(1)
 		return nil, s.challenge(m, codeUnauthorized, of)
 	}
@@ -288,12 +281,19 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 			addresses = append(addresses, netip.AddrPortFrom(p.Addr().Unmap(), p.Port()))
 		}
 	})
+	if r.method == methodAllocate || r.method == methodRefresh {
+		lifetime, valid := grantLifetime(m)
+		r.lifetime, broken = lifetime, broken || !valid
+	}
+	otherUser := held != nil && (held.user.name != r.user || held.user.realm != r.realm)
 	switch {
 	case len(unknown) > 0:
 		return codeUnknownAttribute, func(a message) message { return a.add(stun.AttrUnknownAttributes, unknown) }
+	case r.method == methodAllocate && held != nil && (otherUser || held.rel.tx != r.tx):
+		return codeAllocationMismatch, nil // the 5-tuple is in use (RFC 8656 §7.2)
 	case broken:
 		return codeBadRequest, nil
-	case held != nil && (held.user.name != r.user || held.user.realm != r.realm):
+	case otherUser:
 		s.counters.wrongCredentials.Add(1)
 		return codeWrongCredentials, nil
 	}
@@ -307,8 +307,8 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 		}
 		return code, nil
 	case methodConnectionBind:
-		if r.transport != TCP && r.transport != TLS {
-			return codeBadRequest, nil
+		if !r.stream || held != nil {
+			return codeBadRequest, nil // it needs a connection of its own (RFC 6062 §§4.3, 5.4)
 		}
 		return 0, nil
 	}
@@ -324,13 +324,13 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 	}
 	if r.method == methodChannelBind {
 		number, ok := m.Attr(attrChannelNumber)
-		if !ok || len(number) != 4 || !isChannelData(number) || len(addresses) != 1 {
+		if !ok || len(number) != 4 || !isChannelData(number) || len(addresses) != 1 || held.rel.tcp {
 			return codeBadRequest, nil // RFC 8656 §12.2
 		}
 		r.channel = binary.BigEndian.Uint16(number)
 	}
 	r.peers = addresses
-	return s.checkPeers(r, held, addresses), nil
+	return s.checkPeers(r, held), nil
 }
 
 // acceptsConnect reports whether a is a TCP allocation whose control connection is from
@@ -339,59 +339,6 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 // among all clients.
 func (a *allocation) acceptsConnect(from key) bool {
 	return a.rel.tcp && a.inner == from && a.other.Load() == nil
-}
-
-func (s *Server) checkAllocate(m *stun.Message, r *request, held *allocation) int {
-	transport, ok := m.Attr(attrRequestedTransport)
-	if !ok || len(transport) != 4 {
-		return codeBadRequest
-	}
-	const udpProtocol, tcpProtocol = 17, 6
-	switch {
-	case transport[0] == tcpProtocol && r.transport != TCP && r.transport != TLS:
-		return codeBadRequest // RFC 6062 §5.1
-	case transport[0] == tcpProtocol && !dontFragments, transport[0] != udpProtocol && transport[0] != tcpProtocol:
-		return codeUnsupportedProtocol
-	}
-	family, asked := m.Attr(attrRequestedAddressFamily)
-	additional, both := m.Attr(attrAdditionalAddressFamily)
-	if !both {
-		additional, both = m.Attr(attrOldAdditionalFamily)
-	}
-	even, _ := m.Attr(attrEvenPort)
-	r.reserves = len(even) > 0 && even[0]&0x80 != 0
-	if both {
-		_, reserved := m.Attr(attrReservationToken)
-		if asked || reserved || r.reserves || len(additional) != 4 || additional[0] != 2 {
-			return codeBadRequest // RFC 8656 §7.2
-		}
-	}
-	ticket, mobile := m.Attr(attrMobilityTicket)
-	switch {
-	case mobile && len(ticket) > 0:
-		return codeBadRequest // RFC 8016 §3.1.1
-	case mobile && transport[0] == tcpProtocol:
-		return codeMobilityForbidden // the connections of peers are bound to others of the client's
-	}
-	bind := s.cfg.Relay4
-	switch {
-	case asked && len(family) == 4 && family[0] == 2:
-		bind = s.cfg.Relay6
-	case both && !s.cfg.Relay4.IsValid():
-		bind, r.family = s.cfg.Relay6, 6
-	case both && (!s.cfg.Relay6.IsValid() || transport[0] == tcpProtocol):
-		r.family = 4
-	}
-	if !bind.IsValid() {
-		return codeFamilyNotSupported
-	}
-	if _, reserved := m.Attr(attrReservationToken); held == nil && !reserved && !s.table.room(r.realm, r.user, r.client.Addr(), s.cfg.Limits.Allocations) {
-		s.counters.quota.Add(1)
-		return codeQuotaReached
-	}
-	r.bothFamilies, r.mobile = both, mobile
-	_, r.dontFragment = m.Attr(attrDontFragment)
-	return 0
 }
 
 // alternate returns where a client is sent that finds no room here (RFC 8489 §10), if it is not for its own quota: to each of those
@@ -447,40 +394,42 @@ func (s *Server) endFlows(m *stun.Message, held *allocation) {
 	}
 }
 
-func (s *Server) checkPeers(r *request, held *allocation, addresses []netip.AddrPort) int {
-	for _, p := range addresses {
-		allowed := r.realm.Peers.Peer(p)
-		if r.method == methodCreatePermission { // the port is not looked at (RFC 8656 §10.2)
-			allowed = r.realm.Peers.Addr(p.Addr())
+// checkPeers returns the error code for the peers of a request, or 0.
+func (s *Server) checkPeers(r *request, held *allocation) int {
+	both := []*allocation{held}
+	if other := held.other.Load(); other != nil {
+		both = append(both, other)
+	}
+	for _, p := range r.peers {
+		var allowed bool
+		if r.method == methodCreatePermission { // the port is ignored (RFC 8656 §10.2)
+			allowed = s.network.permitsAddress(r.realm, p.Addr())
+		} else { // a channel can be refreshed after the allocation that it leads to has ended
+			allowed = s.network.permitsPeer(r.realm, told{p, held.rel.tcp}) || slices.ContainsFunc(both, func(a *allocation) bool {
+				bound, ok := a.peerOf(r.channel)
+				return ok && bound == p
+			})
 		}
 		if !allowed {
 			s.counters.forbidden.Add(1)
 			return codeForbidden
 		}
 	}
-	if len(addresses) > 0 && held.full(addresses, r.realm.Limits.Permissions) {
+	if slices.ContainsFunc(both, func(a *allocation) bool { return a.exceeds(r.peers, r.channel, r.realm.Limits.Permissions) }) {
 		s.counters.quota.Add(1)
 		return codeInsufficient
 	}
 	return 0
 }
 
-// patience is how much is answered to who holds an allocation, or none.
-func (s *Server) patience(held *allocation) *policy.Strangers {
-	if held != nil {
-		return s.known
-	}
-	return s.strangers
-}
-
-// sign makes a request one that the library believes, because the server has signed it. A family is asked for instead of what the
-// client asks for; keep says which attributes the library is to have, nil: all.
-func (s *Server) sign(m *stun.Message, raw []byte, r *request, family []byte, keep func(stun.AttrType, []byte) bool) []byte {
+// rewrite returns the request for pion/turn, not yet signed. A non-nil family is added as
+// REQUESTED-ADDRESS-FAMILY. keep filters the attributes; nil keeps all.
+func (r *request) rewrite(m *stun.Message, raw, family []byte, keep func(stun.AttrType, []byte) bool) []byte {
 	out := newMessage(m.Type, m.Tx)
 	attributes(raw, func(t stun.AttrType, v []byte) {
 		switch t {
 		case stun.AttrUsername, attrUserHash, stun.AttrRealm, stun.AttrNonce, attrPasswordAlgorithm, attrPasswordAlgorithms, attrDontFragment,
-			stun.AttrSoftware, attrAdditionalAddressFamily, attrOldAdditionalFamily, attrMobilityTicket, attrOrigin:
+			stun.AttrSoftware, attrAdditionalAddressFamily, attrOldAdditionalFamily, attrMobilityTicket, attrOrigin, attrLifetime:
 		default:
 			if keep == nil || keep(t, v) {
 				out = out.add(t, v)
@@ -490,20 +439,45 @@ func (s *Server) sign(m *stun.Message, raw []byte, r *request, family []byte, ke
 	if family != nil {
 		out = out.add(attrRequestedAddressFamily, family)
 	}
-	return s.signer.Sign(out, r.realm.id(r.user), s.cfg.Auth.Realm())
+	if r.method == methodAllocate || r.method == methodRefresh {
+		out = out.add(attrLifetime, binary.BigEndian.AppendUint32(nil, uint32(r.lifetime/time.Second)))
+	}
+	return out
 }
 
-// begin remembers the request that the library is at work on, done forgets it.
+// fail sends an error response for a request that pion/turn has not answered.
+func (r *request) fail(code int) { r.port.deliver(r.refuse(r.method, code, nil), r.path) }
+
+// begin remembers the request that pion/turn is working on.
 func (s *Server) begin(k key, r *request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pending[k] = r
 }
 
-func (s *Server) done(k key) {
+// takePending returns and forgets the pending request of a 5-tuple, if it is of the transaction.
+// A nil tx matches any.
+func (s *Server) takePending(k key, tx *stun.TxID) *request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	r := s.pending[k]
+	if r == nil || tx != nil && r.tx != *tx {
+		return nil
+	}
 	delete(s.pending, k)
+	return r
+}
+
+// done is called when pion/turn has finished with a frame. It ignores some requests, such as those
+// for an allocation that has just expired; done answers them.
+func (s *Server) done(k key) {
+	switch r := s.takePending(k, nil); {
+	case r == nil:
+	case r.method != methodAllocate && r.method != methodConnectionBind && s.table.inner(k) == nil:
+		r.fail(codeAllocationMismatch)
+	default:
+		r.fail(codeServerError)
+	}
 }
 
 // answer makes an answer of the library's the server's own. What is no answer to a request goes out as it is; nil: nothing does yet.
@@ -516,10 +490,8 @@ func (s *Server) answer(b []byte, k key) (out []byte, r *request) {
 	if !success && m.Type.Class() != stun.ClassError {
 		return b, nil
 	}
-	s.mu.Lock()
-	r = s.pending[k]
-	s.mu.Unlock()
-	if r == nil || r.tx != m.Tx {
+	tx := m.Tx
+	if r = s.takePending(k, &tx); r == nil {
 		return nil, nil
 	}
 	if v, ok := m.Attr(attrLifetime); ok && success && len(v) == 4 {
@@ -575,7 +547,7 @@ func (s *Server) compose(m *stun.Message, last []byte, r *request, k key, succes
 		s.table.announce(r.moving, r.source)
 	}
 	switch {
-	case r.method == methodAllocate && r.family != 0:
+	case r.bothFamilies && r.family != 0:
 		missing := byte(2)
 		if r.family == 6 {
 			missing = 1

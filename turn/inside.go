@@ -4,20 +4,33 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"net/netip"
+	"sync"
 
 	"github.com/sotto-edge/sotto/internal/stun"
 )
 
-// FromMedia takes what the media port of this process has for a relayed address, and is given to its client at once, under the same
-// rules as what comes by a socket. One goroutine calls it. It blocks no longer than a datagram takes to leave.
-func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) {
-	s.mu.Lock()
-	r := s.open[told{addr: relayed}]
-	s.mu.Unlock()
-	if r == nil {
-		return
+// FromMedia is Deliver for a datagram from the media port of this process.
+func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) { s.Deliver(from, relayed, b) }
+
+// Deliver passes a datagram to the client of a relayed UDP address, under the same permissions and
+// limits as one that arrives at its socket. It drops datagrams for any other address. It is safe
+// for concurrent use, and blocks no longer than a datagram takes to leave.
+func (s *Server) Deliver(from, to netip.AddrPort, b []byte) {
+	if r := s.network.relays.find(told{addr: to}); r != nil {
+		r.deliver(from, b)
+	} else {
+		s.counters.refused.Add(1)
 	}
-	a := r.alloc.Load()
+}
+
+// maxPayload is the longest payload that fits a Data indication.
+const maxPayload = 65535 - 64
+
+var frames = sync.Pool{New: func() any { return new([]byte) }}
+
+// deliver sends a peer's datagram to the client.
+func (r *relayed) deliver(from netip.AddrPort, b []byte) {
+	s, a := r.server, r.alloc.Load()
 	if a == nil {
 		return
 	}
@@ -26,6 +39,9 @@ func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) {
 	case !allowed:
 		a.refused.Add(1)
 		s.counters.refused.Add(1)
+		return
+	case len(b) > maxPayload:
+		s.counters.sendErrors.Add(1)
 		return
 	case !a.spend(len(b)):
 		return
@@ -40,15 +56,17 @@ func (s *Server) FromMedia(relayed, from netip.AddrPort, b []byte) {
 		at.port.deliver(m.addXORAddress(attrXORPeerAddress, from).add(attrData, b), at.path)
 		return
 	}
-	f := binary.BigEndian.AppendUint16(s.frame[:0], number) // RFC 8656 §12.4
+	buffer := frames.Get().(*[]byte)
+	f := binary.BigEndian.AppendUint16((*buffer)[:0], number) // RFC 8656 §12.4
 	f = append(binary.BigEndian.AppendUint16(f, uint16(len(b))), b...)
 	if at.transport != UDP { // over DTLS, too: there are clients that read it as a stream
 		for len(f)%4 != 0 {
 			f = append(f, 0)
 		}
 	}
-	s.frame = f
 	at.port.deliver(f, at.path)
+	*buffer = f
+	frames.Put(buffer)
 }
 
 // towards returns the channel that is bound to a peer, if one is, and whether the peer has a permission.

@@ -411,11 +411,11 @@ func (a *allocation) ask(c *channel) {
 	}
 }
 
-// wants says whether a channel is one for the offloader. The peer in this very process is not beyond any wire.
+// wants says whether a channel is one for the offloader.
 func (a *allocation) wants(c *channel, now time.Time) bool {
 	end := now.Add(ahead)
 	until, limited := a.until()
-	return !a.gone && !c.ended && a.at().transport == UDP && c.flow.Server.Addr().IsValid() && !a.user.realm.Peers.Media(c.peer) &&
+	return !a.gone && !c.ended && a.at().transport == UDP && c.flow.Server.Addr().IsValid() && a.home.network.canOffload(a.rel, c.peer) &&
 		!now.Before(c.until) && c.expires.After(end) && a.permitted[c.peer.Addr()].After(end) && (!limited || until.After(end))
 }
 

@@ -43,7 +43,10 @@ func TestDeniedPeers(t *testing.T) {
 	peers := policy.NewPeers(nil, nil)
 	own := netip.MustParsePrefix("8.8.4.10/24")
 	peers.Know([]netip.Prefix{own}, nil)
-	s := serve(t, func(c *turn.Config) { c.Peers = peers })
+	s := serve(t, func(c *turn.Config) {
+		// A permission for the relayed addresses is granted, so these are not among the denied ones.
+		c.Peers, c.Public4, c.Public6 = peers, netip.MustParseAddr("198.19.0.9"), netip.MustParseAddr("2001:db8::9")
+	})
 	udp := dial(t, s.udp, name)
 	udp.allocate()
 	tcp, err := net.Dial("tcp", s.tcp.String())
@@ -273,7 +276,7 @@ func TestPermissionQuota(t *testing.T) {
 	for i := range 8 {
 		n := byte(i)
 		_, code := c.ask(stun.MethodChannelBind, attr(stun.AttrChannelNumber, 0x40, n, 0, 0), peer(netip.AddrPortFrom(netip.MustParseAddr("127.0.1.1"), 100+uint16(i))))
-		if i < 5 && code != 0 || i > 6 && code != 508 {
+		if i < 5 && code != 0 || i >= 5 && code != 508 {
 			t.Errorf("channel %d: %d", i, code)
 		}
 	}

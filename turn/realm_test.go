@@ -103,7 +103,7 @@ func TestRealms(t *testing.T) {
 	dial(t, s.udp, "bob").allocate() // the other realm has room
 
 	// Peers are those of the realm.
-	for text, want := range map[string]int{"127.0.0.9:5": 0, "127.0.0.1:5": 403} {
+	for text, want := range map[string]int{"127.0.0.9:5": 0, "127.0.0.2:5": 403} {
 		if _, code := first.ask(stun.MethodCreatePermission, peer(netip.MustParseAddrPort(text))); code != want {
 			t.Errorf("%s in the second realm: %d", text, code)
 		}

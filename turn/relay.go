@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	pion "github.com/pion/turn/v5"
 
+	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/turn/policy"
 )
 
@@ -28,56 +29,19 @@ type relays struct{ *Server }
 // Validate implements pion's RelayAddressGenerator.
 func (relays) Validate() error { return nil }
 
-// address returns the address to bind for a network of the library's, and what clients are told instead.
-func (r relays) address(network string) (bind, tell netip.Addr, err error) {
-	bind, tell = r.cfg.Relay4, r.cfg.Public4
-	if network[len(network)-1] == '6' {
-		bind, tell = r.cfg.Relay6, r.cfg.Public6
-	}
-	if !bind.IsValid() {
+// address returns the address to bind for a request of pion/turn, and the one that clients are told.
+func (r relays) address(c pion.AllocateListenerConfig) (bind, tell netip.Addr, err error) {
+	t := r.network.topology.Load()
+	probe := c.UserID == "" // pion/turn always looks for an even port over IPv4
+	if bind, tell = t.relayAddress(strings.HasSuffix(c.Network, "6") || probe && !t.Relay4.IsValid()); !bind.IsValid() {
 		return bind, tell, errFamily
-	}
-	if !tell.IsValid() {
-		tell = bind
 	}
 	return bind, tell, nil
 }
 
-// attempts is how many ports are tried before there is none.
-const attempts = 64
-
-// open calls listen with free ports of the range, even ones only if need be, or with the one that is wanted.
-func (r relays) open(bind netip.Addr, wanted int, even bool, listen func(netip.AddrPort) error) error {
-	if wanted != 0 {
-		// An even one is for EVEN-PORT. The library has found it free a moment ago, over IPv4: any other will do.
-		if err := listen(netip.AddrPortFrom(bind, uint16(wanted))); err == nil || wanted%2 != 0 {
-			return err
-		}
-		even = true
-	}
-	span := int(r.cfg.LastPort) - int(r.cfg.FirstPort) + 1
-	for range attempts {
-		// Not to be guessed from the ports before (RFC 8656 §21.2.3); math/rand/v2's own source is seeded and strong.
-		port := r.cfg.FirstPort + uint16(rand.IntN(span))
-		if even && (port%2 != 0 || port == r.cfg.LastPort || !r.free(netip.AddrPortFrom(bind, port+1))) {
-			continue // the one beside it is reserved, perhaps
-		}
-		if listen(netip.AddrPortFrom(bind, port)) == nil {
-			return nil
-		}
-	}
-	return errNoPort
-}
-
-// free says whether nobody has a port.
-func (r relays) free(at netip.AddrPort) bool {
-	c, err := r.cfg.ListenPeers(at)
-	return err == nil && c.Close() == nil
-}
-
 // relay opens a relayed address: what UDP and TCP ones have in common.
 func (r relays) relay(c pion.AllocateListenerConfig, tcp bool, listen func(netip.AddrPort) (io.Closer, net.Addr, error)) (*relayed, error) {
-	bind, tell, err := r.address(c.Network)
+	bind, tell, err := r.address(c)
 	if err != nil {
 		return nil, err
 	}
@@ -89,23 +53,24 @@ func (r relays) relay(c pion.AllocateListenerConfig, tcp bool, listen func(netip
 	}
 	var under io.Closer
 	var at net.Addr
-	if err := r.open(bind, c.RequestedPort, name == "", func(a netip.AddrPort) (err error) {
+	search := portSearch{relays: r, addr: bind, tcp: tcp, listen: func(a netip.AddrPort) (err error) {
 		under, at, err = listen(a)
 		return err
-	}); err != nil {
+	}}
+	if err := search.open(uint16(c.RequestedPort), name == ""); err != nil {
 		r.table.leave(u)
 		return nil, err
 	}
 	local := addrPort(at)
 	out := &relayed{server: r.Server, user: u, under: under, tcp: tcp, local: local, told: netip.AddrPortFrom(tell, local.Port()), free: make(chan struct{})}
-	r.remember(out)
+	r.network.relays.add(out)
 	return out, nil
 }
 
 // AllocatePacketConn implements pion's RelayAddressGenerator.
 func (r relays) AllocatePacketConn(c pion.AllocateListenerConfig) (net.PacketConn, net.Addr, error) {
 	var conn net.PacketConn
-	if bind, _, err := r.address(c.Network); err == nil && c.RequestedPort%2 != 0 {
+	if bind, _, err := r.address(c); err == nil && c.RequestedPort%2 != 0 {
 		conn = r.claim(netip.AddrPortFrom(bind, uint16(c.RequestedPort)))
 	}
 	at, err := r.relay(c, false, func(a netip.AddrPort) (io.Closer, net.Addr, error) {
@@ -131,7 +96,7 @@ func (r relays) AllocatePacketConn(c pion.AllocateListenerConfig) (net.PacketCon
 func (r relays) AllocateListener(c pion.AllocateListenerConfig) (net.Listener, net.Addr, error) {
 	var l net.Listener
 	at, err := r.relay(c, true, func(a netip.AddrPort) (_ io.Closer, _ net.Addr, err error) {
-		if l, err = (&net.ListenConfig{Control: share}).Listen(context.Background(), "tcp", a.String()); err != nil {
+		if l, err = listenShared(a); err != nil {
 			return nil, nil, err
 		}
 		return l, l.Addr(), nil
@@ -142,16 +107,36 @@ func (r relays) AllocateListener(c pion.AllocateListenerConfig) (net.Listener, n
 	return &doorway{Listener: l, relayed: at}, net.TCPAddrFromAddrPort(at.told), nil
 }
 
+// listenShared opens the listener of a TCP allocation. The port is shared with the allocation's
+// outgoing connections only after it is bound, so that no second listener can get it.
+func listenShared(at netip.AddrPort) (net.Listener, error) {
+	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
+	if err != nil {
+		return nil, err
+	}
+	raw, err := l.SyscallConn()
+	if err == nil {
+		err = share("", "", raw)
+	}
+	if err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return l, nil
+}
+
 // dialLimit is how long a peer may take to accept (RFC 6062 §5.2 wants 30 s at least).
 const dialLimit = 30 * time.Second
 
 // AllocateConn implements pion's RelayAddressGenerator: a connection from the relayed address to a peer (RFC 6062 §5.2).
 func (r relays) AllocateConn(c pion.AllocateConnConfig) (net.Conn, error) {
-	from := r.find(c.LocalAddr)
+	from := r.network.relays.find(toldBy(c.LocalAddr))
 	if from == nil {
 		return nil, net.ErrClosed
 	}
-	if !from.user.realm.Peers.Peer(addrPort(c.RemoteAddr)) {
+	to := addrPort(c.RemoteAddr)
+	if target := r.network.findRelayed(from.user.realm, told{to, true}); target != nil {
+		to = target.local // a NAT may not hairpin
+	} else if !from.user.realm.Peers.Peer(to) {
 		r.counters.forbidden.Add(1)
 		return nil, errForbidden
 	}
@@ -166,11 +151,11 @@ func (r relays) AllocateConn(c pion.AllocateConnConfig) (net.Conn, error) {
 		}
 		cancel()
 	}()
-	conn, err := d.DialContext(ctx, c.Network, c.RemoteAddr.String())
+	conn, err := d.DialContext(ctx, c.Network, to.String())
 	if err != nil {
 		return nil, err
 	}
-	return &throttled{Conn: conn, relayed: from}, nil
+	return &throttled{Conn: conn, relayed: from, peer: c.RemoteAddr}, nil
 }
 
 // relayed is what UDP and TCP allocations have in common.
@@ -181,6 +166,7 @@ type relayed struct {
 	tcp         bool
 	local, told netip.AddrPort
 	alloc       atomic.Pointer[allocation] // nil until it is one
+	tx          stun.TxID                  // of the Allocate request
 
 	dontFragment bool        // nothing goes out in fragments
 	whole        atomic.Bool // the next packet does not
@@ -198,7 +184,7 @@ func (r *relayed) close() {
 			s.counters.deleted.Add(1)
 			s.log.Debug("TURN allocation ended", "client", a.at().client, "relayed", a.relayed, "user", a.user.name)
 		}
-		s.forget(r)
+		s.network.relays.remove(r)
 		s.table.leave(r.user)
 	})
 }
@@ -227,13 +213,15 @@ func (r *relayed) release() {
 type peers struct {
 	net.PacketConn
 	*relayed
-	known atomic.Pointer[reached] // the last peer that policy let through
+	known atomic.Pointer[reached] // the last peer
 }
 
-// reached is a peer that policy lets through.
+// reached is the route to a peer under one topology.
 type reached struct {
 	netip.AddrPort
-	media bool // of this process
+	topology *topology
+	route    peerRoute
+	own      bool // the peer may be a relayed address of this server, which then takes precedence
 }
 
 // WriteTo relays to a peer.
@@ -242,11 +230,12 @@ func (p *peers) WriteTo(b []byte, addr net.Addr) (int, error) {
 	if a == nil {
 		return len(b), nil
 	}
-	var peer *reached
-	if a.allows(to.Addr()) {
-		peer = p.policy(to)
+	peer := p.findRoute(to)
+	var target *relayed
+	if peer.own {
+		target = p.server.network.relays.find(told{addr: to})
 	}
-	if peer == nil {
+	if target == nil && peer.route == routeRefused || !a.allows(to.Addr()) {
 		a.refused.Add(1)
 		p.server.counters.refused.Add(1)
 		return len(b), nil
@@ -256,33 +245,43 @@ func (p *peers) WriteTo(b []byte, addr net.Addr) (int, error) {
 	}
 	a.up.add(len(b))
 	p.server.relayed.up.add(len(b))
-	if peer.media {
-		if !p.server.cfg.Media.Deliver(p.told, to, b) {
-			p.server.counters.sendErrors.Add(1)
-		}
-		return len(b), nil
+	whole, sent := p.whole.Swap(false) && !p.dontFragment, true
+	switch {
+	case target != nil:
+		target.deliver(p.told, b)
+	case peer.route == routeNode:
+		sent = peer.topology.sendToNode(p.told, to, b)
+	case peer.route == routeMedia && p.server.cfg.Media != nil:
+		sent = p.server.cfg.Media.Deliver(p.told, to, b)
+	default:
+		sent = p.send(b, addr, whole)
 	}
-	whole := p.whole.Swap(false) && !p.dontFragment
-	if whole {
-		dontFragment(p.under, p.local.Addr(), true)
-	}
-	if _, err := p.PacketConn.WriteTo(b, addr); err != nil {
+	if !sent {
 		p.server.counters.sendErrors.Add(1)
-	}
-	if whole {
-		dontFragment(p.under, p.local.Addr(), false)
 	}
 	return len(b), nil
 }
 
-func (p *peers) policy(to netip.AddrPort) *reached {
-	if last := p.known.Load(); last != nil && last.AddrPort == to {
+// send writes to the socket; with whole, without fragmentation.
+func (p *peers) send(b []byte, to net.Addr, whole bool) bool {
+	if whole {
+		dontFragment(p.under, p.local.Addr(), true)
+		defer dontFragment(p.under, p.local.Addr(), false)
+	}
+	_, err := p.PacketConn.WriteTo(b, to)
+	return err == nil
+}
+
+func (p *peers) findRoute(to netip.AddrPort) *reached {
+	t, cfg := p.server.network.topology.Load(), &p.server.cfg
+	if last := p.known.Load(); last != nil && last.AddrPort == to && last.topology == t {
 		return last
 	}
-	if !p.user.realm.Peers.Peer(to) {
-		return nil
+	rules := p.user.realm.Peers
+	peer := &reached{AddrPort: to, topology: t, route: t.routeOutside(rules, to)}
+	if to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
+		peer.own = t.isOwn(to.Addr()) || p.server.network.relays.find(told{addr: to}) != nil || to.Addr() == p.told.Addr()
 	}
-	peer := &reached{AddrPort: to, media: p.server.cfg.Media != nil && p.user.realm.Peers.Media(to)}
 	p.known.Store(peer)
 	return peer
 }
@@ -341,8 +340,12 @@ func (d *doorway) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if a := d.alloc.Load(); a != nil && a.allows(addrPort(c.RemoteAddr()).Addr()) {
-			return &throttled{Conn: c, relayed: d.relayed}, nil
+		peer := addrPort(c.RemoteAddr())
+		if from := d.server.network.relays.findBound(told{peer, true}); from != nil {
+			peer = from.told // another allocation of this server, which clients know by its public address
+		}
+		if a := d.alloc.Load(); a != nil && a.allows(peer.Addr()) {
+			return &throttled{Conn: c, relayed: d.relayed, peer: net.TCPAddrFromAddrPort(peer)}, nil
 		}
 		d.server.counters.refused.Add(1)
 		_ = c.Close()
@@ -359,7 +362,11 @@ func (d *doorway) Close() error {
 type throttled struct {
 	net.Conn
 	relayed *relayed
+	peer    net.Addr
 }
+
+// RemoteAddr returns the peer's address as the client knows it.
+func (t *throttled) RemoteAddr() net.Addr { return t.peer }
 
 // Read takes from the peer.
 func (t *throttled) Read(b []byte) (int, error) {

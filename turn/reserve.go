@@ -25,6 +25,9 @@ func (s *Server) reserve(a *allocation) bool {
 	if again {
 		return true
 	}
+	if a.local.Port() == s.cfg.LastPort {
+		return false
+	}
 	u, ok := s.table.enter(a.user.realm, a.user.name, s.cfg.Limits.Allocations)
 	if !ok {
 		return false

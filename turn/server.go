@@ -2,8 +2,6 @@ package turn
 
 import (
 	"errors"
-	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net"
@@ -13,27 +11,23 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pion/logging"
 	pion "github.com/pion/turn/v5"
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/turn/internal/pionturn"
-	"github.com/sotto-edge/sotto/turn/policy"
 )
 
 // Server is a TURN server.
 type Server struct {
-	cfg       Config
-	log       *slog.Logger
-	realms    []*realm // the first is that of who names none
-	signer    *pionturn.Signer
-	annex     *annex
-	frame     []byte // FromMedia's
-	strangers *policy.Strangers
-	known     *policy.Strangers // sources that hold allocations
-	pion      *pion.Server
-	keeper    *keeper
+	cfg     Config
+	log     *slog.Logger
+	realms  []*realm         // the first is that of who names none
+	signer  *pionturn.Signer // of the instance that serves the annex
+	annex   *annex
+	limiter *requestLimiter
+	network *network
+	keeper  *keeper
 
 	counters  counters
 	relayed   struct{ up, down, offloadedUp, offloadedDown traffic }
@@ -42,10 +36,10 @@ type Server struct {
 	table table
 	mu    sync.Mutex // taken under the library's locks, never with the table's
 	// Requests that the library is at work on.
-	pending map[key]*request
-	open    map[told]*relayed
-	conns   map[*stream]struct{}
-	from    ratelimit.Shares // of conns
+	pending   map[key]*request
+	instances map[*instance]struct{}
+	conns     map[*stream]struct{}
+	from      ratelimit.Shares // of conns
 	// The 5-tuples that are made up for clients, and how many have been.
 	madeUp map[key]madeUp
 	drawn  uint64
@@ -59,81 +53,34 @@ type Server struct {
 }
 
 // New starts a server. It takes the sockets and listeners over, and closes them when it fails.
-func New(cfg Config) (s *Server, err error) {
-	defer func() {
-		if err == nil {
-			return
-		}
-		for _, x := range cfg.Sockets {
-			_ = x.Close()
-		}
-		for _, x := range cfg.Listeners {
-			_ = x.Close()
-		}
-	}()
+func New(cfg Config) (*Server, error) {
 	if err := cfg.defaults(); err != nil {
+		closeAll(cfg.Sockets, cfg.Listeners)
 		return nil, err
 	}
-	l := cfg.Limits
-	s = &Server{
-		cfg: cfg, log: cfg.Log, signer: pionturn.NewSigner(),
-		strangers: policy.NewStrangers(l.SourceRequests, l.Requests, maxSources),
-		known:     policy.NewStrangers(10*l.SourceRequests, 10*l.Requests, maxSources),
-		table:     newTable(),
-		pending:   make(map[key]*request), open: make(map[told]*relayed), conns: make(map[*stream]struct{}), madeUp: make(map[key]madeUp),
+	s := &Server{
+		cfg: cfg, log: cfg.Log, signer: pionturn.NewSigner(), table: newTable(),
+		network: newNetwork(Addresses{Relay4: cfg.Relay4, Relay6: cfg.Relay6, Public4: cfg.Public4, Public6: cfg.Public6}),
+		pending: make(map[key]*request), instances: make(map[*instance]struct{}), conns: make(map[*stream]struct{}), madeUp: make(map[key]madeUp),
 		reserved: make(map[netip.AddrPort]*reservation),
 		closing:  make(chan struct{}),
 	}
-	s.annex, s.keeper = newAnnex(s), newKeeper(s)
-	for i, r := range append([]Realm{{Auth: cfg.Auth, Peers: cfg.Peers, Limits: l}}, cfg.Realms...) {
+	s.annex, s.keeper, s.limiter = newAnnex(s), newKeeper(s), newRequestLimiter(&cfg, s.closing)
+	for i, r := range append([]Realm{{Auth: cfg.Auth, Peers: cfg.Peers, Limits: cfg.Limits}}, cfg.Realms...) {
 		s.realms = append(s.realms, newRealm(r, i))
 	}
-	pc := pion.ServerConfig{
-		Realm: cfg.Auth.Realm(), StrictAddressFamily: true, InboundMTU: mtu, PermissionTimeout: permissionLife, ChannelBindTimeout: channelLife,
-		LoggerFactory: &logging.DefaultLoggerFactory{Writer: io.Discard, DefaultLogLevel: logging.LogLevelDisabled},
-		AuthHandler: func(ra *pion.RequestAttributes) (string, []byte, bool) {
-			return ra.Username, s.signer.Secret(), true // the front has authenticated it
-		},
-		EventHandler: s.events(),
-	}
-	permit := func(_ net.Addr, ip net.IP) bool { // of whom the front has asked his realm
-		a, _ := netip.AddrFromSlice(ip)
-		return slices.ContainsFunc(s.realms, func(r *realm) bool { return r.Peers.Addr(a.Unmap()) })
-	}
-	for _, x := range []net.PacketConn{s.signer, s.annex} {
-		pc.PacketConnConfigs = append(pc.PacketConnConfigs, pion.PacketConnConfig{PacketConn: x, RelayAddressGenerator: relays{s}, PermissionHandler: permit})
-	}
-	for _, x := range cfg.Sockets {
-		pc.PacketConnConfigs = append(pc.PacketConnConfigs, pion.PacketConnConfig{
-			PacketConn: newDatagrams(s, x), RelayAddressGenerator: relays{s}, PermissionHandler: permit,
-		})
-	}
-	var accepting []*streams
-	for _, x := range cfg.Listeners {
-		st := newStreams(s, x)
-		accepting = append(accepting, st)
-		pc.ListenerConfigs = append(pc.ListenerConfigs, pion.ListenerConfig{
-			Listener: st, RelayAddressGenerator: relays{s}, PermissionHandler: permit,
-		})
-	}
-	if s.pion, err = pion.NewServer(pc); err != nil {
-		return nil, fmt.Errorf("turn: %w", err)
-	}
-	for _, st := range accepting {
-		s.running.Add(1)
-		go st.run()
+	if _, err := startInstance(s, s.signer, cfg.Sockets, cfg.Listeners, s.annex); err != nil {
+		closeAll(cfg.Sockets, cfg.Listeners)
+		return nil, err
 	}
 	go s.keeper.run()
 	return s, nil
 }
 
-// maxSources is how many sources of requests are told apart.
-const maxSources = 65536
-
 // events keeps the table true to what the library does.
 func (s *Server) events() pion.EventHandler {
 	find := func(a net.Addr) *allocation {
-		if r := s.find(a); r != nil {
+		if r := s.network.relays.find(toldBy(a)); r != nil {
 			return r.alloc.Load()
 		}
 		return nil
@@ -172,7 +119,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 	_, tcp := src.(*net.TCPAddr)
 	k := key{client: addrPort(src), server: addrPort(dst), stream: tcp}
 	s.mu.Lock()
-	r, rel := s.pending[k], s.open[toldBy(at)]
+	r, rel := s.pending[k], s.network.relays.find(toldBy(at))
 	s.mu.Unlock()
 	if r == nil || rel == nil || rel.user == nil {
 		return
@@ -188,6 +135,7 @@ func (s *Server) created(src, dst, at net.Addr) {
 		rel.dontFragment = true
 		dontFragment(rel.under, rel.local.Addr(), true)
 	}
+	rel.tx = r.tx
 	rel.alloc.Store(a)
 	s.table.put(a)
 	s.keeper.wake()
@@ -197,37 +145,6 @@ func (s *Server) created(src, dst, at net.Addr) {
 		rel.shut() // the connection that it was to end with has ended
 	}
 	s.log.Debug("TURN allocation", "client", r.client, "over", string(r.transport), "relayed", rel.told, "user", rel.user.name)
-}
-
-// told is a relayed address as clients know it.
-type told struct {
-	addr netip.AddrPort
-	tcp  bool
-}
-
-func toldBy(a net.Addr) told {
-	_, tcp := a.(*net.TCPAddr)
-	return told{addrPort(a), tcp}
-}
-
-func (s *Server) remember(r *relayed) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.open[told{r.told, r.tcp}] = r
-}
-
-func (s *Server) forget(r *relayed) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if k := (told{r.told, r.tcp}); s.open[k] == r {
-		delete(s.open, k)
-	}
-}
-
-func (s *Server) find(a net.Addr) *relayed {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.open[toldBy(a)]
 }
 
 // admit takes a connection in, if there is room.
@@ -294,15 +211,16 @@ func (s *Server) End(id string) bool {
 func (s *Server) Close() error {
 	s.once.Do(func() {
 		close(s.closing)
-		s.err = s.pion.Close()
+		s.mu.Lock()
+		instances := slices.Collect(maps.Keys(s.instances))
+		s.mu.Unlock()
+		for _, in := range instances {
+			s.err = errors.Join(s.err, in.Close())
+		}
 		s.mu.Lock()
 		conns := make([]*stream, 0, len(s.conns))
 		for st := range s.conns {
 			conns = append(conns, st)
-		}
-		left := make([]*relayed, 0, len(s.open))
-		for _, r := range s.open {
-			left = append(left, r)
 		}
 		reserved := slices.Collect(maps.Keys(s.reserved))
 		s.mu.Unlock()
@@ -314,14 +232,11 @@ func (s *Server) Close() error {
 		for _, st := range conns {
 			_ = st.Close()
 		}
-		for _, r := range left {
+		for _, r := range s.network.relays.list() {
 			r.shut()
 		}
 		s.keeper.close()
 		s.running.Wait()
 	})
-	if errors.Is(s.err, net.ErrClosed) {
-		return nil
-	}
 	return s.err
 }

@@ -28,12 +28,13 @@ const (
 // streams is a listener as the library sees it: what it accepts has shaken hands.
 type streams struct {
 	Listener
-	server *Server
-	ready  chan *stream
+	server   *Server
+	instance *instance
+	ready    chan *stream
 }
 
-func newStreams(s *Server, l Listener) *streams {
-	return &streams{Listener: l, server: s, ready: make(chan *stream)}
+func newStreams(in *instance, l Listener) *streams {
+	return &streams{Listener: l, server: in.server, instance: in, ready: make(chan *stream)}
 }
 
 // run accepts until the listener is closed.
@@ -48,7 +49,7 @@ func (l *streams) run() {
 			select {
 			case <-time.After(pause):
 				pause = min(2*pause, time.Second)
-			case <-l.server.closing:
+			case <-l.instance.closing:
 				return
 			}
 			continue
@@ -94,7 +95,7 @@ func (l *streams) greet(st *stream) {
 	}
 	select {
 	case l.ready <- st:
-	case <-l.server.closing:
+	case <-l.instance.closing:
 		_ = st.Close()
 	}
 }
@@ -104,7 +105,7 @@ func (l *streams) Accept() (net.Conn, error) {
 	select {
 	case st := <-l.ready:
 		return st, nil
-	case <-l.server.closing:
+	case <-l.instance.closing:
 		return nil, net.ErrClosed
 	}
 }
@@ -133,7 +134,7 @@ type stream struct {
 func newStream(l *streams, c net.Conn) *stream {
 	k := key{client: addrPort(c.RemoteAddr()), server: addrPort(c.LocalAddr()), stream: l.Transport != DTLS}
 	st := &stream{Conn: c, server: l.server, packet: l.Transport == DTLS, idle: time.Now()}
-	st.source = source{key: k, transport: l.Transport, path: udp.Path{Remote: k.client}, port: st}
+	st.source = source{key: k, transport: l.Transport, path: udp.Path{Remote: k.client}, port: st, signer: l.instance.signer}
 	return st
 }
 
@@ -307,7 +308,7 @@ func (st *stream) hangUp() error {
 // Close implements net.Conn. With the connection ends what the library does not know to be of it, unless it may move.
 func (st *stream) Close() error {
 	st.closed.Do(func() {
-		st.server.done(st.source.key)
+		st.server.takePending(st.source.key, nil)
 		st.server.dismiss(st)
 		st.gone.Store(true)
 		if a, to, ok := st.server.table.left(st.source.key); ok {

@@ -174,8 +174,11 @@ func (t *table) enter(r *realm, name string, most int) (*user, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if name == "" {
+		if t.opening >= most {
+			return nil, false
+		}
 		t.opening++
-		return nil, t.opening <= most
+		return nil, true
 	}
 	u := t.users[r.id(name)]
 	if !t.roomy(r, u, most) {
@@ -352,17 +355,24 @@ func (a *allocation) peerOf(number uint16) (netip.AddrPort, bool) {
 	return c.peer, true
 }
 
-// full says whether a request would give the allocation more permissions or channels than it may have.
-func (a *allocation) full(peers []netip.AddrPort, most int) bool {
+// exceeds reports whether a request would add permissions or a channel beyond the limit. It
+// considers the peers of the allocation's family; number is 0 without a channel.
+func (a *allocation) exceeds(peers []netip.AddrPort, number uint16, limit int) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	news := 0
+	added := map[netip.Addr]bool{}
 	for _, p := range peers {
+		if p.Addr().Is6() != is6(a) {
+			continue
+		}
+		if number != 0 && a.channels[number] == nil && len(a.channels) >= limit {
+			return true
+		}
 		if _, ok := a.permitted[p.Addr()]; !ok {
-			news++
+			added[p.Addr()] = true
 		}
 	}
-	return len(a.permitted)+news > most || news == 0 && len(a.channels) > most
+	return len(a.permitted)+len(added) > limit
 }
 
 func (a *allocation) flow(number uint16, peer netip.AddrPort) Flow {

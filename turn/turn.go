@@ -8,6 +8,7 @@
 // guarantees that:
 //   - permissions, lifetimes, quotas and limits hold whichever of the two relays a flow;
 //   - a flow is removed from the Offloader before the server forgets it;
+//   - clients reach each other's relayed addresses without a socket, so no other local port opens;
 //   - no request makes a listener wait for a peer;
 //   - Close returns once everything that the server opened is closed.
 package turn
@@ -134,6 +135,8 @@ type Config struct {
 	Relay4, Relay6 netip.Addr
 	// Public4 and Public6 are what clients are told instead, behind a NAT that keeps ports.
 	Public4, Public6 netip.Addr
+	// DefaultFamily is for clients that request no address family.
+	DefaultFamily Family
 	// FirstPort and LastPort bound the ports of relayed addresses [49152, 65535] (RFC 8656 §7.2).
 	FirstPort, LastPort uint16
 	// Alternates are servers that clients are sent to when there is no room for another allocation (RFC 8489 §10).

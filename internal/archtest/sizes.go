@@ -35,7 +35,7 @@ var Oversized = Exceptions{
 		"sfu/transport.Session":            71,
 		"signaling.Service":                44,
 		"signaling/internal/fake.Endpoint": 32,
-		"turn.Server":                      44,
+		"turn.Server":                      43,
 	},
 	Fields: map[string]int{
 		"bench/sfu.Result":              63,
@@ -52,7 +52,6 @@ var Oversized = Exceptions{
 		"sfu/record.track":              30,
 		"sfu/transport.Session":         32,
 		"signaling.Session":             27,
-		"turn.Server":                   26,
 		"turn.allocation":               28,
 		"turn.counters":                 37,
 	},

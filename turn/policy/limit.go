@@ -87,6 +87,10 @@ func (s *Strangers) Take(a netip.Addr, now time.Time) bool {
 	if s.each <= 0 {
 		return true
 	}
+	return s.bucketOf(a, now).Take(1, now) && s.all.Take(1, now)
+}
+
+func (s *Strangers) bucketOf(a netip.Addr, now time.Time) *Bucket {
 	a = plain(a)
 	if a.Is6() {
 		p, _ := a.Prefix(64) // never fails for a valid length
@@ -106,7 +110,7 @@ func (s *Strangers) Take(a netip.Addr, now time.Time) bool {
 		}
 	}
 	s.mu.Unlock()
-	return b.Take(1, now) && s.all.Take(1, now)
+	return b
 }
 
 // sweep forgets the sources that have been quiet. It looks no more than once a second: a flood must not make it the work.

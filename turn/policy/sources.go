@@ -31,19 +31,30 @@ func NewSources(allow, deny []netip.Prefix) *Sources {
 	return s
 }
 
-// Denied says whether nobody from that address is served.
+// Denied reports whether clients at an address are refused.
 func (s *Sources) Denied(a netip.Addr) bool {
+	denied, _ := s.match(a)
+	return denied
+}
+
+// Allowed reports whether an address is allowed explicitly, which exempts it from rate limits.
+func (s *Sources) Allowed(a netip.Addr) bool {
+	denied, listed := s.match(a)
+	return listed && !denied
+}
+
+func (s *Sources) match(a netip.Addr) (denied, listed bool) {
 	a = plain(a)
 	if s == nil || !a.IsValid() {
-		return false
+		return false, false
 	}
 	for _, bits := range s.lengths[family(a)] {
 		p, _ := a.Prefix(bits) // never fails for a length of its family
 		if denied, ok := s.denied[p]; ok {
-			return denied
+			return denied, true
 		}
 	}
-	return false
+	return false, false
 }
 
 func family(a netip.Addr) int {

@@ -1,0 +1,170 @@
+package turn
+
+import (
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/sotto-edge/sotto/turn/policy"
+)
+
+// Addresses are the addresses of a server that can change while it runs.
+type Addresses struct {
+	// Relay4, Relay6, Public4 and Public6 replace those of Config.
+	Relay4, Relay6   netip.Addr
+	Public4, Public6 netip.Addr
+	// Discovery enables NAT behavior discovery, for at most one pair per address family.
+	Discovery []DiscoveryPair
+}
+
+// Node is another TURN server whose media port and relayed UDP addresses this server's clients may reach.
+type Node struct {
+	// Addresses and the port range describe its relayed addresses as clients know them.
+	Addresses           []netip.Addr
+	FirstPort, LastPort uint16
+	// Media are the addresses of its media port, which are reached over the network.
+	Media []netip.AddrPort
+	// SharesNAT says that both servers may be behind one NAT. Send is then used even if the peer
+	// policy permits the addresses; otherwise only if it does not.
+	SharesNAT bool
+	// Send passes a datagram to the node's [Server.Deliver]. It copies b and does not block; false:
+	// the datagram is lost.
+	Send func(from, to netip.AddrPort, b []byte) bool
+}
+
+func (n *Node) relays(a netip.AddrPort) bool {
+	return a.Port() >= n.FirstPort && a.Port() <= n.LastPort && slices.Contains(n.Addresses, a.Addr())
+}
+
+// SetAddresses applies to new allocations; existing ones keep their relayed addresses.
+func (s *Server) SetAddresses(a Addresses) { s.network.update(func(t *topology) { t.Addresses = a }) }
+
+// SetNodes replaces the list of the other servers of a cluster.
+func (s *Server) SetNodes(nodes []Node) { s.network.update(func(t *topology) { t.nodes = nodes }) }
+
+// topology is an immutable snapshot of the server's addresses, sockets and cluster.
+type topology struct {
+	Addresses
+	nodes   []Node
+	sockets map[netip.AddrPort]*datagrams
+}
+
+// relayAddress returns the address to bind for a family, and the one that clients are told.
+func (t *topology) relayAddress(ipv6 bool) (bind, public netip.Addr) {
+	bind, public = t.Relay4, t.Public4
+	if ipv6 {
+		bind, public = t.Relay6, t.Public6
+	}
+	if !public.IsValid() || !bind.IsValid() {
+		public = bind
+	}
+	return bind, public
+}
+
+// isOwn reports whether new allocations get their relayed addresses on a.
+func (t *topology) isOwn(a netip.Addr) bool {
+	_, public := t.relayAddress(a.Is6())
+	return a == public
+}
+
+// isCluster reports whether a is the address of this server's relays, or of another node.
+func (t *topology) isCluster(a netip.Addr) bool {
+	return t.isOwn(a) || slices.ContainsFunc(t.nodes, func(n Node) bool {
+		return slices.Contains(n.Addresses, a) || slices.ContainsFunc(n.Media, func(m netip.AddrPort) bool { return m.Addr() == a })
+	})
+}
+
+// network decides how peers are reached.
+type network struct {
+	relays   *registry
+	topology atomic.Pointer[topology]
+	mu       sync.Mutex // serializes updates
+}
+
+func newNetwork(a Addresses) *network {
+	n := &network{relays: newRegistry()}
+	n.topology.Store(&topology{Addresses: a})
+	return n
+}
+
+func (n *network) update(edit func(*topology)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	t := *n.topology.Load()
+	edit(&t)
+	n.topology.Store(&t)
+}
+
+// peerRoute is how datagrams reach a peer.
+type peerRoute uint8
+
+const (
+	routeRefused peerRoute = iota
+	routeSocket
+	routeMedia // the media port of this process
+	routeNode  // Node.Send
+)
+
+// routeOutside returns the route to a UDP peer that is not a relayed address of this server.
+func (t *topology) routeOutside(peers *policy.Peers, to netip.AddrPort) peerRoute {
+	permitted := peers.Peer(to)
+	switch {
+	case permitted && peers.Media(to):
+		return routeMedia
+	case !permitted && peers.Denied(to.Addr()):
+		return routeRefused
+	case slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Media, to) }):
+		return routeSocket
+	case slices.ContainsFunc(t.nodes, func(n Node) bool { return (!permitted || n.SharesNAT) && n.relays(to) }):
+		return routeNode
+	case permitted:
+		return routeSocket
+	}
+	return routeRefused
+}
+
+// sendToNode offers a datagram to every node that may hold the address: nodes on one host share it.
+func (t *topology) sendToNode(from, to netip.AddrPort, b []byte) (sent bool) {
+	for i := range t.nodes {
+		if n := &t.nodes[i]; n.relays(to) && n.Send(from, to, b) {
+			sent = true
+		}
+	}
+	return sent
+}
+
+// permitsAddress reports whether a permission may be installed (RFC 8656 §10.2).
+func (n *network) permitsAddress(r *realm, a netip.Addr) bool {
+	return r.Peers.Addr(a) || n.topology.Load().isCluster(a) && !r.Peers.Denied(a)
+}
+
+// findRelayed returns the open relayed address of this server that a peer stands for, if the realm
+// may reach it. The machine's other ports are left to the peer policy.
+func (n *network) findRelayed(r *realm, peer told) *relayed {
+	if target := n.relays.find(peer); target != nil && !r.Peers.Denied(peer.addr.Addr()) {
+		return target
+	}
+	return nil
+}
+
+// permitsPeer reports whether a channel or a connection may lead to a peer.
+func (n *network) permitsPeer(r *realm, peer told) bool {
+	switch {
+	case n.findRelayed(r, peer) != nil:
+		return true
+	case peer.tcp:
+		return r.Peers.Peer(peer.addr)
+	}
+	return n.topology.Load().routeOutside(r.Peers, peer.addr) != routeRefused
+}
+
+// canOffload reports whether datagrams to a peer leave through the relayed socket. It is asked
+// repeatedly, so a channel whose peer allocation has ended never leads to the port's next user.
+func (n *network) canOffload(from *relayed, peer netip.AddrPort) bool {
+	t, peers := n.topology.Load(), from.user.realm.Peers
+	if peer.Addr() != from.told.Addr() && !t.isCluster(peer.Addr()) {
+		return !peers.Media(peer)
+	}
+	return n.relays.find(told{addr: peer}) == nil && t.routeOutside(peers, peer) == routeSocket
+}

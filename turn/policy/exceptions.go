@@ -1,0 +1,25 @@
+package policy
+
+import (
+	"net/netip"
+	"time"
+)
+
+// Denied reports whether the configuration closes an address, so that not even the relayed
+// addresses on it may be reached.
+func (p *Peers) Denied(a netip.Addr) bool { return p.denied(plain(a)) }
+
+// Refund undoes a successful Take, for a request that turned out to be authentic.
+func (s *Strangers) Refund(a netip.Addr, now time.Time) {
+	if s.each <= 0 {
+		return
+	}
+	s.bucketOf(a, now).refund()
+	s.all.refund()
+}
+
+func (b *Bucket) refund() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.have = min(b.burst, b.have+1)
+}

@@ -1,0 +1,73 @@
+package turn
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/stun"
+	"github.com/sotto-edge/sotto/turn/policy"
+)
+
+// maxSources is how many sources of requests are told apart.
+const maxSources = 65536
+
+// requestLimiter limits the rate of requests per source. A datagram over the limit is dropped, and
+// the client retransmits it. Requests on streams are never retransmitted (RFC 8489 §6.2.2), so they
+// wait instead. Streams have their own budgets, which spoofed datagrams cannot exhaust.
+type requestLimiter struct {
+	sources *policy.Sources
+	closing <-chan struct{}
+
+	strangers *policy.Strangers // datagrams from sources without an allocation
+	known     *policy.Strangers // datagrams from sources with one
+	guesses   *policy.Strangers // credentials on streams without an allocation; refunded if valid
+	streams   *policy.Strangers // all other requests on streams
+}
+
+func newRequestLimiter(cfg *Config, closing <-chan struct{}) *requestLimiter {
+	scaled := func(n float64) *policy.Strangers {
+		return policy.NewStrangers(n*cfg.Limits.SourceRequests, n*cfg.Limits.Requests, maxSources)
+	}
+	return &requestLimiter{sources: cfg.Sources, closing: closing, strangers: scaled(1), known: scaled(10), guesses: scaled(1), streams: scaled(10)}
+}
+
+// admit reports whether a request is to be served. On a stream it waits for at most idleLimit.
+func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) bool {
+	client := from.client.Addr()
+	switch {
+	case l.sources.Allowed(client):
+		return true
+	case !from.stream && held != nil:
+		return l.known.Take(client, time.Now())
+	case !from.stream:
+		return l.strangers.Take(client, time.Now())
+	}
+	budget := l.streams
+	if held == nil && hasIntegrity(m) {
+		budget = l.guesses
+	}
+	deadline := time.Now().Add(idleLimit)
+	for pause := 10 * time.Millisecond; !budget.Take(client, time.Now()); pause = min(2*pause, time.Second) {
+		if time.Now().After(deadline) {
+			return false
+		}
+		select {
+		case <-time.After(pause/2 + rand.N(pause)):
+		case <-l.closing:
+			return false
+		}
+	}
+	return true
+}
+
+// refund is called for a request with valid credentials.
+func (l *requestLimiter) refund(from source, held *allocation) {
+	if client := from.client.Addr(); from.stream && held == nil && !l.sources.Allowed(client) {
+		l.guesses.Refund(client, time.Now())
+	}
+}
+
+func hasIntegrity(m *stun.Message) bool {
+	_, sha256 := m.Attr(stun.AttrMessageIntegritySHA256)
+	return sha256 || m.HasIntegrity()
+}
