@@ -150,7 +150,7 @@ export const en = {
 
   'link.joining': 'Joining…',
   'link.resuming': 'Connection lost. Reconnecting…',
-  'link.busy': 'The server is busy. Trying again in {seconds} s…',
+  'link.busy': 'The server is busy. Trying again in {seconds} s.',
   'link.rejoining': 'Rejoining the meeting…',
   'link.closing': 'The server is restarting. Reconnecting shortly…',
   'link.media': 'Audio and video were interrupted. Reconnecting…',

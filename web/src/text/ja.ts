@@ -152,7 +152,7 @@ export const ja: Record<Key, string> = {
 
   'link.joining': '参加しています…',
   'link.resuming': '接続が切れました。再接続しています…',
-  'link.busy': 'サーバーが混み合っています。{seconds} 秒後に再試行します…',
+  'link.busy': 'サーバーが混み合っています。{seconds} 秒後に再試行します。',
   'link.rejoining': '会議に再参加しています…',
   'link.closing': 'サーバーを再起動しています。まもなく再接続します…',
   'link.media': '音声と映像が途切れています。再接続しています…',
