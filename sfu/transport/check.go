@@ -109,6 +109,10 @@ func (s *Session) retry(i int, now int64) {
 	if !p.valid {
 		tries = triesUnproven
 	}
+	if s.role.publishOnly && !p.valid && s.nominating == i && p.tx.tries >= takeoverTries+triesProven {
+		p.tx, s.nominating, s.role.unconfirmed = transaction{}, -1, true // no timeout would end this nomination
+		return
+	}
 	g := s.generationOf(p)
 	if g == nil || g.remoteKey == nil || (p.tx.kind == txCheck && p.tx.tries >= tries) {
 		p.tx = transaction{}

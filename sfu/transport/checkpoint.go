@@ -83,6 +83,7 @@ const (
 	flagNamed         = 2 // by a peer in control
 	roleOffers        = 1 // the peer made the offer
 	roleYielded       = 2 // and is in control
+	rolePublishOnly   = 4
 )
 
 // Checkpoint writes the session down, and leaves it lease more packets of each stream: whoever restores it skips as many. With 0 it
@@ -292,6 +293,9 @@ func (r *role) flags() byte {
 	if r.yielded {
 		b |= roleYielded
 	}
+	if r.publishOnly {
+		b |= rolePublishOnly
+	}
 	return b
 }
 
@@ -340,8 +344,9 @@ func (m *Mux) decode(b []byte, skip uint64) (*Session, error) {
 	s.state = State(r.Uint8())
 	r.Require(s.state < StateFailed)
 	flags := r.Uint8()
-	r.Require(flags <= roleOffers|roleYielded && flags != roleYielded)
+	r.Require(flags <= roleOffers|roleYielded|rolePublishOnly && flags&^rolePublishOnly != roleYielded)
 	s.role = role{peerOffers: flags&roleOffers != 0, yielded: flags&roleYielded != 0}
+	s.role.publishOnly = flags&rolePublishOnly != 0
 	s.nomination = r.Uint32()
 	s.heard = r.age(m.now)
 	s.fingerprint.hash = fingerprintHash(r.Uint8())

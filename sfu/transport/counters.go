@@ -47,6 +47,10 @@ type Counters struct {
 	RandomFailures   uint64 `metric:"random_failures_total" help:"Failures of the random number source."`
 	OversizedOutputs uint64 `metric:"oversized_outputs_total" help:"Outgoing messages that exceeded their reserved buffer space."`
 
+	// Publishers that do not answer checks.
+	UnansweredPaths    uint64 `metric:"unanswered_paths_total" help:"Paths of WHIP publishers that were selected although they did not answer the nomination."`
+	UnconsentedDropped uint64 `metric:"unconsented_dropped_total" help:"DTLS and RTCP packets withheld from WHIP publishers without ICE consent because they exceeded the limit."`
+
 	// DTLS.
 	DTLSIn               uint64 `metric:"dtls_in_total" help:"DTLS datagrams received."`
 	DTLSOut              uint64 `metric:"dtls_out_total" help:"DTLS datagrams sent."`

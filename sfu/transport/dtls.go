@@ -45,7 +45,7 @@ func (m *Mux) dtls(d *udp.Datagram, now int64) {
 		return
 	}
 	if s.handshake == handshakeNone {
-		if !isClientHello(d.Data) || s.send != nil {
+		if !isClientHello(d.Data) || s.send != nil || s.role.dtlsClient != nil {
 			// A restored session has its keys and no association.
 			m.counters.DTLSUnexpected++
 			return
@@ -102,6 +102,9 @@ func (m *Mux) HandshakePacket(id SessionID, datagram []byte, now int64) {
 		m.counters.HandshakePacketsLost++
 		return
 	}
+	if !allowDTLS(m.sessions[id]) {
+		return
+	}
 	copy(m.reserve(len(datagram)), datagram)
 	m.out.Commit(len(datagram), p)
 	m.counters.DTLSOut++
@@ -151,6 +154,7 @@ func (m *Mux) HandshakeDone(id SessionID, k Keys, now int64) {
 	s.setContexts(send, recv)
 	ReportChange(s)
 	s.settle(now)
+	finishClientHandshake(s, now)
 }
 
 // HandshakeFailed says that a handshake has failed, for whatever reason: the

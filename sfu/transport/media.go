@@ -22,7 +22,9 @@ func (m *Mux) media(d *udp.Datagram, now int64) {
 		return
 	}
 	if s.recv == nil {
-		m.counters.NoKeys++
+		if !holdEarlyMedia(s, d) {
+			m.counters.NoKeys++
+		}
 		return
 	}
 	i := s.findPath(d.Path)
@@ -68,6 +70,7 @@ func (m *Mux) rtpIn(s *Session, i int, b []byte, now int64) {
 	}
 	m.counters.RTPIn++
 	m.counters.BytesIn += uint64(len(b))
+	s.paths[i].credit += int64(len(b))
 	s.listen(i, now)
 	m.handler.RTP(s, buf, h, index, now)
 	buf.Release()
@@ -131,7 +134,7 @@ func (s *Session) ReserveRTP(n int) []byte {
 // the last ReserveRTP, and is copied there otherwise; payload is left as it is.
 func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) error {
 	m := s.mux
-	if !s.Ready() {
+	if !s.Ready() || s.role.publishOnly {
 		m.counters.SendRefused++
 		return ErrNotReady
 	}
@@ -157,7 +160,7 @@ func (s *Session) SendRTP(st *srtp.Stream, index uint64, hdr, payload []byte) er
 // SendRTCP seals one compound and queues it.
 func (s *Session) SendRTCP(compound []byte) error {
 	m := s.mux
-	if !s.Ready() {
+	if !s.Ready() || !allowRTCP(s, len(compound)+s.rtcpOver) {
 		m.counters.SendRefused++
 		return ErrNotReady
 	}

@@ -30,6 +30,7 @@ type path struct {
 	patience int64 // silence before the selected path is asked, drawn anew each time
 	next     int64 // next check when none is outstanding
 	rtt      int64 // of the last answered check that was sent once; 0 unknown
+	credit   int64 // bytes of SRTP received, less the RTCP sent without consent
 
 	tx transaction
 }

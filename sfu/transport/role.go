@@ -21,6 +21,9 @@ type role struct {
 	peerOffers bool
 	yielded    bool
 	insistsAt  int64 // since when the peer has claimed to control; 0: it does not
+
+	publisher
+	dtlsClient *dtlsClient // nil in the DTLS server role and after the handshake
 }
 
 // PeerOffers says that the client made the offer, so that by RFC 8445 §6.1.1 it is

@@ -8,6 +8,8 @@ func (s *Session) settle(now int64) {
 	}
 	if s.mode == modeActive {
 		s.choose(now)
+		selectUnansweredPath(s, now)
+		startClientHandshake(s)
 		s.judge(now)
 	}
 	s.count()
@@ -58,7 +60,7 @@ func (s *Session) choose(now int64) {
 		return
 	}
 	cur := s.selected
-	if cur < 0 || s.paths[cur].generation != s.current.number {
+	if cur < 0 || s.paths[cur].generation != s.current.number || s.role.unconfirmed {
 		if best := s.bestPath(-1, now); best >= 0 {
 			s.nominate(best, now, firstRetry)
 		}
@@ -104,7 +106,7 @@ func (s *Session) selectPath(i int, now int64) {
 		s.mux.counters.PathChanges++
 		ReportChange(s)
 	}
-	s.selected = i
+	s.selected, s.role.unconfirmed = i, false
 	if s.paths[i].generation != s.current.number {
 		return
 	}
@@ -121,7 +123,7 @@ func (s *Session) selectPath(i int, now int64) {
 func (s *Session) judge(now int64) {
 	silent := now-s.heard >= disconnectAfter
 	switch {
-	case s.selected >= 0 && now-s.paths[s.selected].consent >= consentExpiry:
+	case s.selected >= 0 && now-aliveAt(s, &s.paths[s.selected]) >= consentExpiry:
 		// choose would have left it for another.
 		s.mux.counters.ConsentExpired++
 		s.fail(now)
@@ -155,9 +157,12 @@ func (s *Session) schedule(now int64) {
 		case p.valid:
 			due = min(due, Coarse(s.checkDue(i)))
 		}
-		if p.valid || i == s.selected {
+		switch {
+		case p.valid:
 			due = min(due, Coarse(p.consent+consentExpiry))
-		} else {
+		case i == s.selected:
+			due = min(due, Coarse(aliveAt(s, p)+consentExpiry))
+		default:
 			due = min(due, Coarse(p.heard+consentExpiry))
 		}
 	}
@@ -177,6 +182,12 @@ func (s *Session) choiceDue(now int64) int64 {
 		due = min(due, Coarse(s.heard+disconnectAfter))
 	} else if s.connectBy > now {
 		due = min(due, s.connectBy)
+	}
+	if _, at := findUnansweredPath(s, now); at > now {
+		due = min(due, at)
+	}
+	if needsClientHello(s) {
+		due = min(due, now+connectRetry)
 	}
 	if s.selected < 0 {
 		return due

@@ -30,6 +30,7 @@ type association struct {
 	peer   transport.Fingerprint
 	from   netip.Prefix // of whose share it is
 	began  time.Time
+	client bool // this side has the DTLS client role
 	conn   *packetConn
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -77,18 +78,7 @@ func (a *association) run() {
 // needs.
 func (a *association) shake() (transport.Keys, *parked, error) {
 	p := a.pool
-	conn, err := dtls.ServerWithOptions(a.conn, a.conn.LocalAddr(),
-		dtls.WithCertificates(p.cfg.Certificate),
-		dtls.WithClientAuth(dtls.RequireAnyClientCert),
-		dtls.WithVerifyPeerCertificate(a.verify),
-		dtls.WithExtendedMasterSecret(dtls.RequireExtendedMasterSecret),
-		dtls.WithSRTPProtectionProfiles(p.profiles()...),
-		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384),
-		dtls.WithInsecureSkipVerifyHello(true), // ICE has verified the address
-		dtls.WithFlightInterval(retransmitAfter),
-		dtls.WithMTU(p.cfg.MTU),
-		dtls.WithLoggerFactory(pionlog.Logger{}),
-	)
+	conn, err := a.newConn()
 	if err != nil {
 		return transport.Keys{}, nil, fmt.Errorf("handshake: %w", err)
 	}
@@ -99,16 +89,50 @@ func (a *association) shake() (transport.Keys, *parked, error) {
 		return transport.Keys{}, nil, fmt.Errorf("handshake: %w", err)
 	}
 	a.conn.silence() // no close_notify, and no sequence number used after those that are read below
-	keys, err := exportKeys(conn)
+	keys, err := exportKeys(conn, a.client)
 	if err != nil {
 		return transport.Keys{}, nil, err
 	}
-	rest, err := park(conn, a.conn.lastWritten())
+	rest, err := park(conn, a.conn.lastWritten(), a.client)
 	return keys, rest, err
 }
 
-// verify checks the client's certificate against the answer (RFC 8122 §6.2). That the
-// client has its key, pion/dtls has checked before.
+// newConn configures pion/dtls for the association's role.
+func (a *association) newConn() (*dtls.Conn, error) {
+	p := a.pool
+	suites := []dtls.CipherSuiteID{dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384}
+	if a.client { // the peer's certificate determines the suite
+		suites = append(suites, dtls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384)
+	}
+	common := []dtls.Option{
+		dtls.WithCertificates(p.cfg.Certificate),
+		dtls.WithVerifyPeerCertificate(a.verify),
+		dtls.WithExtendedMasterSecret(dtls.RequireExtendedMasterSecret),
+		dtls.WithSRTPProtectionProfiles(p.profiles()...),
+		dtls.WithCipherSuites(suites...),
+		dtls.WithFlightInterval(retransmitAfter),
+		dtls.WithMTU(p.cfg.MTU),
+		dtls.WithLoggerFactory(pionlog.Logger{}),
+	}
+	if a.client {
+		options := []dtls.ClientOption{dtls.WithInsecureSkipVerify(true)} // verify checks the fingerprint; there is no chain
+		for _, o := range common {
+			options = append(options, o)
+		}
+		return dtls.ClientWithOptions(a.conn, a.conn.LocalAddr(), options...)
+	}
+	options := []dtls.ServerOption{
+		dtls.WithClientAuth(dtls.RequireAnyClientCert),
+		dtls.WithInsecureSkipVerifyHello(true), // ICE has verified the address
+	}
+	for _, o := range common {
+		options = append(options, o)
+	}
+	return dtls.ServerWithOptions(a.conn, a.conn.LocalAddr(), options...)
+}
+
+// verify checks the peer's certificate against its SDP fingerprint (RFC 8122 §6.2). pion/dtls
+// checks that the peer has the private key.
 func (a *association) verify(certs [][]byte, _ [][]*x509.Certificate) error {
 	if len(certs) == 0 || !a.peer.Matches(certs[0]) {
 		return errFingerprint
@@ -116,11 +140,11 @@ func (a *association) verify(certs [][]byte, _ [][]*x509.Certificate) error {
 	return nil
 }
 
-// exportKeys is RFC 5764 §4.2 for the server.
-func exportKeys(conn *dtls.Conn) (transport.Keys, error) {
+// exportKeys derives the SRTP keys (RFC 5764 §4.2).
+func exportKeys(conn *dtls.Conn, isClient bool) (transport.Keys, error) {
 	profile, ok := conn.SelectedSRTPProtectionProfile()
 	if !ok {
-		return transport.Keys{}, errors.New("handshake: client does not use SRTP")
+		return transport.Keys{}, errors.New("handshake: peer does not use SRTP")
 	}
 	state, ok := conn.ConnectionState()
 	if !ok {
@@ -136,13 +160,16 @@ func exportKeys(conn *dtls.Conn) (transport.Keys, error) {
 	if err != nil {
 		return transport.Keys{}, fmt.Errorf("handshake: export: %w", err)
 	}
+	if isClient {
+		return transport.Keys{Local: client, Remote: server}, nil
+	}
 	return transport.Keys{Local: server, Remote: client}, nil
 }
 
 // send posts an outgoing datagram, which it keeps. An association that has been ended
 // still sends, unless its session id has found a new owner.
 func (a *association) send(datagram []byte) {
-	if !a.hold(datagram) {
+	if a.client || !a.hold(datagram) {
 		a.emit(datagram)
 	}
 }

@@ -186,6 +186,17 @@ func (p *Pool) Fingerprint() transport.Fingerprint { return p.fingerprint }
 
 // Start implements transport.Handshaker.
 func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from netip.Addr) bool {
+	return p.start(id, fp, from, false)
+}
+
+// Connect implements transport.ClientHandshaker.
+func (p *Pool) Connect(id transport.SessionID, fp transport.Fingerprint, to netip.Addr) bool {
+	return p.start(id, fp, to, true)
+}
+
+var _ transport.ClientHandshaker = (*Pool)(nil)
+
+func (p *Pool) start(id transport.SessionID, fp transport.Fingerprint, from netip.Addr, client bool) bool {
 	who := ratelimit.SourceOfAddr(from)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -194,6 +205,7 @@ func (p *Pool) Start(id transport.SessionID, fp transport.Fingerprint, from neti
 		return false
 	}
 	a := newAssociation(p, id, fp, who)
+	a.client = client
 	p.associations[id] = a
 	p.handshakes++
 	p.from.Acquire(who)

@@ -54,6 +54,7 @@ type parked struct {
 	top    uint64 // highest one received
 	seen   uint64 // bit n: top-n has been received (RFC 6347 §4.1.2.6)
 	flight []byte // the server's last flight, as it was sent
+	client bool   // in the client role there is no last flight to repeat
 }
 
 // recordKeys are behind a pointer because printing by reflection follows one that it
@@ -103,7 +104,7 @@ var errState = errors.New("handshake: association cannot be parked")
 
 // park takes over from a dtls.Conn that sends and receives nothing any more: two users
 // of one key would use nonces twice.
-func park(conn *dtls.Conn, flight []byte) (*parked, error) {
+func park(conn *dtls.Conn, flight []byte, isClient bool) (*parked, error) {
 	state, ok := conn.ConnectionState()
 	if !ok {
 		return nil, errState
@@ -124,14 +125,18 @@ func park(conn *dtls.Conn, flight []byte) (*parked, error) {
 	var keyLen int
 	var h func() hash.Hash
 	switch dtls.CipherSuiteID(x.CipherSuiteID) {
-	case dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256:
+	case dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256:
 		keyLen, h = 16, sha256.New
-	case dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384:
+	case dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, dtls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384:
 		keyLen, h = 32, sha512.New384
 	default:
 		return nil, errState
 	}
-	k, err := prf.GenerateEncryptionKeys(x.MasterSecret, x.RemoteRandom[:], x.LocalRandom[:], 0, keyLen, saltLen, h)
+	clientRandom, serverRandom := x.RemoteRandom[:], x.LocalRandom[:]
+	if isClient {
+		clientRandom, serverRandom = serverRandom, clientRandom
+	}
+	k, err := prf.GenerateEncryptionKeys(x.MasterSecret, clientRandom, serverRandom, 0, keyLen, saltLen, h)
 	if err != nil {
 		return nil, fmt.Errorf("handshake: park: %w", err)
 	}
@@ -141,6 +146,10 @@ func park(conn *dtls.Conn, flight []byte) (*parked, error) {
 	} {
 		copy(c.to, c.from)
 		clear(c.from)
+	}
+	if isClient {
+		p.readKey, p.writeKey, p.readSalt, p.writeSalt = p.writeKey, p.readKey, p.writeSalt, p.readSalt
+		p.client, p.flight = true, nil
 	}
 	return p, nil
 }
@@ -184,7 +193,7 @@ func (p *parked) receive(datagram []byte, app func([]byte)) (v verdict, refused 
 		switch {
 		case len(plain) == 2 && record[0] == typeAlert && (plain[0] == fatal || plain[1] == closeNotify):
 			return closed, refused
-		case len(plain) > 0 && record[0] == typeHandshake && plain[0] == finished:
+		case len(plain) > 0 && record[0] == typeHandshake && plain[0] == finished && !p.client:
 			v = again
 		case record[0] == typeData && app != nil:
 			app(plain)
