@@ -188,6 +188,11 @@ type Offer struct {
 	ICE         ICEParams
 	Fingerprint Fingerprint
 	Sections    []Section // in the order of their m-lines; one that was made stays for the life of the endpoint
+
+	// Only in the answer to a ClientOffer.
+	SetupActive bool   // the server is the DTLS client
+	Unbundled   bool   // there is no BUNDLE group
+	Tagged      string // the mid that is first in the BUNDLE group; empty: that of the first m-section in use
 }
 
 // ICEParams are one side's ICE credentials and candidates (RFC 8839 §5).
@@ -228,6 +233,7 @@ type Section struct {
 	StreamID   string   // SendOnly: the MediaStream that the section belongs to
 	Rejected   bool     // the section is not in use (port 0)
 	Data       int      // not 0: the section is for data channels (RFC 8841), which take messages of so many bytes; it has no Kind
+	Protocol   string   // of the m-line; empty: UDP/TLS/RTP/SAVPF
 }
 
 // Codec is one payload type of a section.

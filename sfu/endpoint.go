@@ -98,6 +98,7 @@ func (e *Endpoint) Subscribe(ctx context.Context, ids []TrackID) error {
 		}
 		for _, id := range ids {
 			e.want(e.conf.publications[id])
+			logUnsharedCodec(e, e.conf.publications[id])
 		}
 		e.bind()
 		return nil

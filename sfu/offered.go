@@ -5,15 +5,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// Clients that offer (WHIP, WHEP). Everything is settled by one offer and one answer: payload types, header extensions, RIDs and the
-// number of slots are as the client says, and there is no second offer, so that what plays in a slot changes but the slots do not.
+// WHIP and WHEP clients negotiate with one offer and one answer. The offer determines the payload types, header extensions, RIDs and the
+// number of slots. The track in a slot can change, but the slots cannot.
 
 // FeedbackCongestion is congestion control feedback by stream (RFC 8888 §6). It is agreed with receivers that offer it and no
 // transport-wide numbers, which say the same of all streams at once.
@@ -24,6 +23,10 @@ type ClientOffer struct {
 	ICE         ICEParams
 	Fingerprint Fingerprint
 	Sections    []ClientSection // in the order of their m-lines
+
+	SetupPassive bool   // the client can only be the DTLS server (RFC 4145 §4.1)
+	Unbundled    bool   // the only m-section in use is in no BUNDLE group
+	Tagged       string // the mid of the m-section whose transport is used (RFC 9143 §7.3.1)
 }
 
 // ClientSection is one m-line of a client's offer.
@@ -31,6 +34,7 @@ type ClientSection struct {
 	AnswerSection // as the client sees it
 	Kind          Kind
 	Limits        map[string]uint64 // by RID: pixels, or bits per second, whatever tells resolutions apart; absent: not said
+	Protocol      string            // of the m-line
 }
 
 // OfferedJoin says who joins with an offer, and what the sections are for.
@@ -42,6 +46,9 @@ type OfferedJoin struct {
 	Sources []Source
 	// Standbys, unless nil, is applied as by Conference.SetStandbys before the answer is made.
 	Standbys []StandbyNode
+	// Requires is a track that the client joins to receive. If the offer has slots of its kind and none accepts its codec, the join fails
+	// with ErrUnsupportedCodec.
+	Requires TrackID
 }
 
 // JoinOffered adds an endpoint for a client that offers, and returns the answer. Sections that are of no use are rejected in it.
@@ -102,6 +109,8 @@ type answering struct {
 	ext    forward.Extensions
 	stream bool // arrivals are told by stream
 	tracks []arriving
+
+	extensions []Extension // agreed so far, in all m-sections
 }
 
 // arriving is what the client publishes in a section, lowest resolution first.
@@ -112,7 +121,9 @@ type arriving struct {
 	rids   []string
 }
 
-func newAnswering(o *OfferedJoin) *answering { return &answering{join: o, answer: &Offer{Number: 1}} }
+func newAnswering(o *OfferedJoin) *answering {
+	return &answering{join: o, answer: &Offer{Number: 1, SetupActive: o.Offer.SetupPassive, Unbundled: o.Offer.Unbundled, Tagged: o.Offer.Tagged}}
+}
 
 // begin opens the endpoint on a shard, with the sections that the offer has.
 func (a *answering) begin(e *endpoint) error {
@@ -139,9 +150,20 @@ func (a *answering) begin(e *endpoint) error {
 	if len(e.sections) == 0 {
 		return fmt.Errorf("%w: no m-section with a supported codec", ErrBadOffer)
 	}
+	if err := checkSharedCodec(e, e.conf.publications[a.join.Requires]); err != nil {
+		return err
+	}
 	cname := token(10)
 	err = e.open(cname, func(now int64) error {
 		e.sess.PeerOffers()
+		if len(legs) == 0 {
+			transport.SetPublishOnly(e.sess)
+		}
+		if offer.SetupPassive {
+			if err := transport.SetDTLSClient(e.sess); err != nil {
+				return err
+			}
+		}
 		if err := e.sess.SetRemote(e.remote, now); err != nil {
 			return fmt.Errorf("%w: %w", ErrBadOffer, err)
 		}
@@ -174,7 +196,7 @@ func (a *answering) begin(e *endpoint) error {
 
 // section makes what becomes of one section of the offer, and what is answered.
 func (a *answering) section(e *endpoint, cs *ClientSection, source Source, legs *newLegs) error {
-	answer := Section{MID: cs.MID, Kind: cs.Kind, Codecs: agreeCodecs(cs), Rejected: true}
+	answer := Section{MID: cs.MID, Kind: cs.Kind, Protocol: cs.Protocol, Codecs: agreeCodecs(cs, source != ""), Rejected: true}
 	if len(cs.MID) > maxMID {
 		return fmt.Errorf("%w: mid %.20q is longer than %d", ErrBadOffer, cs.MID, maxMID)
 	}
@@ -248,16 +270,17 @@ func (a *answering) settle(e *endpoint) {
 	e.bind()
 }
 
-// agreeExtensions lists the header extensions of the offer that are used here, by the client's numbers. In a bundle a number means
-// one thing (RFC 8285 §5), and numbers above 14 need a longer form, which is not sent.
+// agreeExtensions returns the offered header extensions that the server uses, with the client's ids. In a BUNDLE group an extension has
+// one id and an id one meaning (RFC 9143 §12), so the first mapping wins. Ids above 14 need the two-byte form, which is not sent.
 func (a *answering) agreeExtensions(cs *ClientSection, audio, video []Extension) (out []Extension) {
 	list := audio
 	if cs.Kind == Video {
 		list = video
 	}
 	for _, x := range cs.Extensions {
-		if x.ID < 15 && slices.ContainsFunc(list, func(o Extension) bool { return o.URI == x.URI }) {
-			out = append(out, x)
+		conflicts := slices.ContainsFunc(a.extensions, func(o Extension) bool { return (o.ID == x.ID) != (o.URI == x.URI) })
+		if x.ID < 15 && !conflicts && !slices.Contains(out, x) && slices.ContainsFunc(list, func(o Extension) bool { return o.URI == x.URI }) {
+			out, a.extensions = append(out, x), append(a.extensions, x)
 			a.ext.Set(x.URI, x.ID)
 		}
 	}
@@ -274,65 +297,6 @@ func (a *answering) agreeCongestion(cs *ClientSection, answer *Section) {
 	for i := range answer.Codecs {
 		answer.Codecs[i].Feedback = append(answer.Codecs[i].Feedback, FeedbackCongestion)
 	}
-}
-
-// agreeCodecs lists the codecs of the offer that are spoken here, in the client's order and by its numbers. Of several forms of one
-// codec it takes the one that more receivers understand.
-func agreeCodecs(cs *ClientSection) (out []Codec) {
-	list := audioCodecs
-	if cs.Kind == Video {
-		list = videoCodecs
-	}
-	var ranks []int
-	for _, c := range cs.Codecs {
-		i := slices.IndexFunc(list, func(o Codec) bool { return strings.EqualFold(o.Name, c.Name) && o.ClockRate == c.ClockRate })
-		rank := codecForm(c)
-		if i < 0 || rank == 0 {
-			continue
-		}
-		agreed := list[i]
-		agreed.PayloadType, agreed.RTX, agreed.FMTP = c.PayloadType, c.RTX, c.FMTP
-		agreed.Feedback = nil
-		for _, f := range list[i].Feedback {
-			if slices.Contains(c.Feedback, f) {
-				agreed.Feedback = append(agreed.Feedback, f)
-			}
-		}
-		switch k := slices.IndexFunc(out, func(o Codec) bool { return o.Name == agreed.Name }); {
-		case k < 0:
-			out, ranks = append(out, agreed), append(ranks, rank)
-		case rank > ranks[k]:
-			out[k], ranks[k] = agreed, rank
-		}
-	}
-	return out
-}
-
-// codecForm ranks a form of a codec by its parameters; 0 is one that is not spoken here.
-func codecForm(c Codec) int {
-	parameters := make(map[string]string)
-	for f := range strings.SplitSeq(c.FMTP, ";") {
-		k, v, _ := strings.Cut(strings.TrimSpace(f), "=")
-		parameters[strings.ToLower(k)] = strings.ToLower(v)
-	}
-	switch rtp.ParseCodec(c.Name) {
-	case rtp.H264:
-		if parameters["packetization-mode"] != "1" { // RFC 6184 §8.1: without it no packet may hold a part of a unit
-			return 0
-		}
-		if strings.HasPrefix(parameters["profile-level-id"], "42e0") { // constrained baseline, which all browsers have
-			return 2
-		}
-	case rtp.VP9:
-		if p := parameters["profile-id"]; p != "" && p != "0" {
-			return 0
-		}
-	case rtp.AV1:
-		if p := parameters["profile"]; p != "" && p != "0" {
-			return 0
-		}
-	}
-	return 1
 }
 
 // maxMID is the longest name of a section that fits the header extension (RFC 8285 §4.2).

@@ -91,7 +91,9 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		return nil, nil, refusal
 	}
 	defer endOperation()
-	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{Participant: v.id, Offer: r.Offer, Standbys: room.meeting.currentStandbys()})
+	endpoint, answer, err := s.cfg.Media.JoinOffered(ctx, room.id, sfu.OfferedJoin{
+		Participant: v.id, Offer: r.Offer, Standbys: room.meeting.currentStandbys(), Requires: b.streamVideo(),
+	})
 	if err != nil {
 		b.removeViewer(v)
 		return nil, nil, room.refuseJoin(err, "accept the offer")
@@ -288,7 +290,17 @@ func (b *roomBroadcast) selectProgram(a *audience) (broadcast.Program, map[*view
 	if a != b.audience { // it is being stopped, and the state may belong to its successor
 		return broadcast.Program{}, nil
 	}
-	var publishers []broadcast.Publisher
+	endpoints := make(map[*viewer]Endpoint, len(a.viewers))
+	for _, v := range a.viewers {
+		if v.endpoint != nil {
+			endpoints[v] = v.endpoint
+		}
+	}
+	return b.state.SelectProgram(b.listPublishers()), endpoints
+}
+
+// listPublishers returns the participants of the main room. The room's lock is held.
+func (b *roomBroadcast) listPublishers() (publishers []broadcast.Publisher) {
 	for _, m := range b.room.seated {
 		if m.breakoutID == mainRoom {
 			publishers = append(publishers, broadcast.Publisher{
@@ -296,13 +308,14 @@ func (b *roomBroadcast) selectProgram(a *audience) (broadcast.Program, map[*view
 			})
 		}
 	}
-	endpoints := make(map[*viewer]Endpoint, len(a.viewers))
-	for _, v := range a.viewers {
-		if v.endpoint != nil {
-			endpoints[v] = v.endpoint
-		}
-	}
-	return b.state.SelectProgram(publishers), endpoints
+	return publishers
+}
+
+// streamVideo returns the video track of the WHIP stream that viewers receive, if there is one.
+func (b *roomBroadcast) streamVideo() sfu.TrackID {
+	b.room.mu.Lock()
+	defer b.room.mu.Unlock()
+	return sfu.TrackID(broadcast.StreamVideo(b.listPublishers()))
 }
 
 // applyProgram subscribes the viewer to the program's tracks and to no others.

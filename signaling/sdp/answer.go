@@ -47,10 +47,16 @@ func ParseAnswer(text string) (sfu.Answer, error) {
 	return p.finish()
 }
 
+// byteOrderMark starts the files that some editors save.
+const byteOrderMark = "\ufeff"
+
 // read takes the lines.
 func (p *parser) read(text string) error {
 	if len(text) > MaxBytes {
 		return &Error{0, fmt.Sprintf("%d bytes exceed the limit of %d", len(text), MaxBytes)}
+	}
+	if p.offer {
+		text = strings.TrimPrefix(text, byteOrderMark)
 	}
 	n := 0
 	for raw := range strings.SplitSeq(text, "\n") {
@@ -60,6 +66,9 @@ func (p *parser) read(text string) error {
 			return p.errorf("more than %d lines", maxLines)
 		}
 		line := strings.TrimSuffix(raw, "\r")
+		if p.offer {
+			line = strings.TrimSpace(line)
+		}
 		if line == "" {
 			continue // behind the last line; browsers write none elsewhere
 		}
@@ -82,6 +91,7 @@ type section struct {
 	transport
 	line       int
 	kind       string
+	protocol   string
 	formats    []string
 	maps       map[string]sfu.Codec // by format, from rtpmap
 	fmtp       map[string]string
@@ -106,6 +116,7 @@ type parser struct {
 	group    []string
 	grouped  bool
 	sections []*section
+	defaults section // of an offer: the session-level direction and header extensions
 }
 
 func (p *parser) errorf(format string, args ...any) error {
@@ -157,9 +168,9 @@ func (p *parser) media(value string) error {
 	if len(f)-3 > maxCodecs {
 		return p.errorf("more than %d formats", maxCodecs)
 	}
-	s := &section{line: p.line, kind: f[0], formats: f[3:]}
+	s := &section{line: p.line, kind: f[0], protocol: f[2], formats: f[3:]}
 	s.Rejected = port == 0
-	spoken, protocol := f[0] == "audio" || f[0] == "video", f[2] == "UDP/TLS/RTP/SAVPF"
+	spoken, protocol := f[0] == "audio" || f[0] == "video", f[2] == defaultProtocol || p.offer && offeredProtocol.MatchString(f[2])
 	switch {
 	case p.offer && (!spoken || s.Rejected && !protocol):
 		s.Rejected, s.foreign = true, strings.Join(f[2:], " ")
@@ -193,8 +204,13 @@ func (p *parser) sessionAttribute(name, value string) error {
 		}
 		return nil
 	}
-	if name == "ice-lite" {
+	switch name {
+	case "ice-lite":
 		return p.errorf("ice-lite: the client must do full ICE")
+	case "sendonly", "recvonly", "inactive", "sendrecv", "extmap":
+		if p.offer {
+			return p.attribute(&p.defaults, name, value)
+		}
 	}
 	return p.transport(&p.session, name, value)
 }
@@ -274,17 +290,17 @@ func (p *parser) attribute(s *section, name, value string) error {
 		}
 		s.MID = value
 	case "sendonly", "recvonly", "inactive", "sendrecv":
-		if s.directions++; s.directions > 1 {
+		if s.directions++; s.directions > 1 && (!p.offer || name != s.direction) {
 			return p.errorf("a second direction")
 		}
 		s.direction = name
-	case "rtcp-mux":
+	case "rtcp-mux", "rtcp-mux-only":
 		s.rtcpMux = true
 	case "rtpmap":
 		return p.rtpmap(s, value)
 	case "fmtp":
 		pt, parameters, ok := strings.Cut(value, " ")
-		if !ok {
+		if !ok && !p.offer {
 			return p.errorf("fmtp without parameters")
 		}
 		set(&s.fmtp, pt, parameters)
@@ -365,7 +381,7 @@ func (p *parser) rtpmap(s *section, value string) error {
 		return p.errorf("invalid clock rate %.20q", f[1])
 	}
 	if len(f) == 3 {
-		if c.Channels, err = strconv.Atoi(f[2]); err != nil || c.Channels < 1 || c.Channels > 8 {
+		if c.Channels, err = strconv.Atoi(f[2]); err != nil || c.Channels < 1 || c.Channels > 8 && !p.offer {
 			return p.errorf("%.20q channels", f[2])
 		}
 	}
@@ -383,8 +399,11 @@ func (p *parser) extmap(s *section, value string) error {
 		return p.errorf("extmap without a URI")
 	}
 	id, _, _ := strings.Cut(f[0], "/")
-	n, err := strconv.ParseUint(id, 10, 8)
-	if err != nil || n == 0 {
+	n, err := strconv.ParseUint(id, 10, 16)
+	if p.offer && n >= 4096 && n <= 4351 {
+		return nil // the answerer would have to choose an id (RFC 8285 §7)
+	}
+	if err != nil || n == 0 || n > 255 {
 		return p.errorf("extmap id %.20q, want 1 to 255", id)
 	}
 	if len(s.Extensions) == maxMaps {

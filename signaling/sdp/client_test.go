@@ -40,22 +40,52 @@ v video sendrecv rejected=false rids=[1 0] limits=map[0:640 1:1280]
 	}
 }
 
+func TestParseOfferShapes(t *testing.T) {
+	const ownCredentials = "a=mid:v\r\na=ice-ufrag:efgh\r\na=setup:passive\r\n"
+	for name, c := range map[string]struct {
+		replace []string
+		want    string
+	}{
+		"plain":            {nil, "abcd a passive=false sendonly,sendrecv"},
+		"passive":          {[]string{"actpass", "passive"}, "abcd a passive=true sendonly,sendrecv"},
+		"no setup":         {[]string{"a=setup:actpass\r\n", ""}, "abcd a passive=false sendonly,sendrecv"},
+		"own credentials":  {[]string{"a=mid:v\r\n", ownCredentials}, "abcd a passive=false sendonly,sendrecv"},
+		"second is tagged": {[]string{"a=mid:v\r\n", ownCredentials, "BUNDLE a v", "BUNDLE v a"}, "efgh v passive=true sendonly,sendrecv"},
+		"first is inactive": {
+			[]string{"a=mid:v\r\n", ownCredentials, "a=sendonly", "a=inactive"}, "efgh v passive=true inactive,sendrecv",
+		},
+		"rtcp-mux only in the tagged m-section": {[]string{"a=mid:v\r\na=rtcp-mux", "a=mid:v"}, "abcd a passive=false sendonly,sendrecv"},
+		"session-level direction":               {[]string{"t=0 0", "t=0 0\r\na=recvonly"}, "abcd a passive=false sendonly,recvonly"},
+		"other profile":                         {[]string{"UDP/TLS/RTP/SAVPF", "RTP/SAVPF"}, "abcd a passive=false sendonly,sendrecv"},
+		"saved by an editor":                    {[]string{"v=0", "\ufeff\nv=0", "\r\n", " \n"}, "abcd a passive=false sendonly,sendrecv"},
+		"empty fmtp, open extmap id":            {[]string{"a=mid:a", "a=mid:a\r\na=fmtp:111\r\na=extmap:4096 urn:x"}, "abcd a passive=false sendonly,sendrecv"},
+	} {
+		o, _, err := ParseOffer(strings.NewReplacer(c.replace...).Replace(clientMinimal))
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if got := fmt.Sprintf("%s %s passive=%v %s,%s", o.ICE.Ufrag, o.Tagged, o.SetupPassive, o.Sections[0].Direction, o.Sections[1].Direction); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestParseOfferRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ old, new, want string }{
-		"passive":       {"a=setup:actpass", "a=setup:passive", "setup:passive"},
-		"no setup":      {"a=setup:actpass\r\n", "", "no setup"},
-		"ice-lite":      {"a=setup:actpass", "a=ice-lite", "ice-lite"},
-		"no bundle":     {"BUNDLE a v", "BUNDLE a", "BUNDLE"},
-		"no mux":        {"a=sendonly\r\na=rtcp-mux\r\n", "a=sendonly\r\n", "rtcp-mux"},
-		"protocol":      {"m=audio 9 UDP/TLS/RTP/SAVPF", "m=audio 9 RTP/AVP", "protocol"},
-		"only data":     {clientMinimal[len(clientHead):], "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:a\r\n", "no audio or video"},
-		"data, no mid":  {"m=audio 9", "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\nm=audio 9", "mid"},
-		"lone rid":      {"a=simulcast:send 1;0", "a=simulcast:send 1;2", "rid"},
-		"no mid":        {"a=mid:v\r\n", "", "mid"},
-		"no m-line":     {clientMinimal[len(clientHead):], "", "no m-line"},
-		"another ufrag": {"a=mid:v\r\n", "a=mid:v\r\na=ice-ufrag:efgh\r\n", "ice-ufrag differs"},
+		"no password":  {"a=ice-pwd:", "a=x:", "no ice-pwd"},
+		"sha-1":        {"sha-256", "sha-1", "sha-256"},
+		"ice-lite":     {"a=setup:actpass", "a=ice-lite", "ice-lite"},
+		"no bundle":    {"BUNDLE a v", "BUNDLE a", "BUNDLE"},
+		"no mux":       {"a=rtcp-mux\r\n", "", "rtcp-mux"},
+		"protocol":     {"m=audio 9 UDP/TLS/RTP/SAVPF", "m=audio 9 TCP/MSRP", "protocol"},
+		"only data":    {clientMinimal[len(clientHead):], "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:a\r\n", "no audio or video"},
+		"data, no mid": {"m=audio 9", "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\nm=audio 9", "mid"},
+		"lone rid":     {"a=simulcast:send 1;0", "a=simulcast:send 1;2", "rid"},
+		"no mid":       {"a=mid:v\r\n", "", "mid"},
+		"no m-line":    {clientMinimal[len(clientHead):], "", "no m-line"},
 	} {
-		text := strings.Replace(clientMinimal, c.old, c.new, 1)
+		text := strings.ReplaceAll(clientMinimal, c.old, c.new)
 		if text == clientMinimal {
 			t.Fatalf("%s changes nothing", name)
 		}
@@ -87,7 +117,7 @@ func TestForeignSections(t *testing.T) {
 		data = "m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=bundle-only\r\na=mid:d\r\na=ice-ufrag:other\r\na=sctp-port:5000\r\n"
 		text = "m=text 0 RTP/AVP 98 99\r\na=mid:t\r\na=rtpmap:x\r\n"
 		chat = "m=message 9 TCP/MSRP *\r\na=mid:i\r\na=setup:holdconn\r\n"
-		old  = "m=audio 0 RTP/AVP 0\r\na=mid:o\r\n"
+		old  = "m=audio 0 TCP/MSRP 0\r\na=mid:o\r\n"
 	)
 	offer := strings.Replace(clientMinimal, "BUNDLE a v", "BUNDLE d a v", 1)
 	offer = strings.Replace(offer, "m=audio 9", data+"m=audio 9", 1)
@@ -109,7 +139,7 @@ func TestForeignSections(t *testing.T) {
 	}
 	want := []string{
 		"a=group:BUNDLE a v", "m=application 0 UDP/DTLS/SCTP webrtc-datachannel", "a=mid:d", "m=audio 9 UDP/TLS/RTP/SAVPF 111", "a=mid:a",
-		"m=text 0 RTP/AVP 98 99", "a=mid:t", "m=message 0 TCP/MSRP *", "a=mid:i", "m=video 9 UDP/TLS/RTP/SAVPF 96 97", "a=mid:v", "m=audio 0 RTP/AVP 0", "a=mid:o",
+		"m=text 0 RTP/AVP 98 99", "a=mid:t", "m=message 0 TCP/MSRP *", "a=mid:i", "m=video 9 UDP/TLS/RTP/SAVPF 96 97", "a=mid:v", "m=audio 0 TCP/MSRP 0", "a=mid:o",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("answer (-want +got):\n%s", diff)
@@ -158,14 +188,20 @@ func TestParseFragment(t *testing.T) {
 		"restart, as RFC 9725 §4.3.3 has it": {
 			"a=ice-options:trickle ice2\r\na=group:BUNDLE 0 1\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:0\r\na=ice-ufrag:ysXw\r\na=ice-pwd:vw5LmwG4y/e6dPP/zAP9Gp5k\r\n" +
 				"a=candidate:1387637174 1 udp 2122260223 192.0.2.1 61764 typ host generation 0 ufrag ysXw network-id 1\r\na=candidate:1 1 tcp 1518280447 2001:db8::1 9 typ host tcptype active\r\n",
-			Fragment{Ufrag: "ysXw", Pwd: "vw5LmwG4y/e6dPP/zAP9Gp5k", Candidates: 2},
+			Fragment{Ufrag: "ysXw", Pwd: "vw5LmwG4y/e6dPP/zAP9Gp5k", MID: "0", Candidates: 2},
 			"",
 		},
-		"the end":              {"m=audio 9 RTP/AVP 0\na=mid:0\na=end-of-candidates\n", Fragment{End: true}, ""},
-		"the end of one":       {"m=audio 9 RTP/AVP 0\na=mid:0\na=end-of-candidates\nm=video 9 RTP/AVP 0\n", Fragment{}, ""},
-		"nothing":              {"", Fragment{}, ""},
-		"the same twice":       {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:abcd\n", Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv"}, ""},
-		"two of them":          {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:efgh\n", Fragment{}, "ice-ufrag differs"},
+		"the end":        {"m=audio 9 RTP/AVP 0\na=mid:0\na=end-of-candidates\n", Fragment{End: true}, ""},
+		"the end of one": {"m=audio 9 RTP/AVP 0\na=mid:0\na=end-of-candidates\nm=video 9 RTP/AVP 0\n", Fragment{}, ""},
+		"nothing":        {"", Fragment{}, ""},
+		"the same twice": {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\nm=audio 9 RTP/AVP 0\na=ice-ufrag:abcd\n", Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv"}, ""},
+		"two of them":    {"a=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\na=ice-ufrag:efgh\n", Fragment{}, "ice-ufrag differs"},
+		"credentials per m-section": {
+			"m=audio 9 RTP/AVP 0\nc=IN IP4 0.0.0.0\na=ice-ufrag:abcd\na=ice-pwd:abcdefghijklmnopqrstuv\na=mid:a\n" +
+				"m=video 9 RTP/AVP 0\na=mid:v\na=ice-ufrag:efgh\na=ice-pwd:bbcdefghijklmnopqrstuv\n",
+			Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv", MID: "a"},
+			"",
+		},
 		"half":                 {"a=ice-pwd:abcdefghijklmnopqrstuv\n", Fragment{}, "no ice-ufrag"},
 		"other half":           {"a=ice-ufrag:abcd\n", Fragment{}, "no ice-pwd"},
 		"short":                {"a=ice-ufrag:abc\n", Fragment{}, "line 1: ice-ufrag"},
@@ -196,7 +232,7 @@ func TestFragmentsOfOursAreRead(t *testing.T) {
 		Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv", Candidates: []sfu.Candidate{{Addr: netip.MustParseAddrPort("[2001:db8::1]:5000"), Priority: 7, Foundation: "1"}},
 	})
 	got, err := ParseFragment(text)
-	if want := (Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv", Candidates: 1, End: true}); err != nil || got != want {
+	if want := (Fragment{Ufrag: "abcd", Pwd: "abcdefghijklmnopqrstuv", MID: "a", Candidates: 1, End: true}); err != nil || got != want {
 		t.Errorf("%+v, %v of\n%s", got, err, text)
 	}
 }

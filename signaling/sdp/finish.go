@@ -15,7 +15,7 @@ func (p *parser) finish() (sfu.Answer, error) {
 		return sfu.Answer{}, &Error{0, "no m-line"}
 	}
 	var a sfu.Answer
-	used, err := p.bundle((*section).finish)
+	used, err := p.bundle()
 	if err != nil {
 		return sfu.Answer{}, err
 	}
@@ -31,22 +31,32 @@ func (p *parser) finish() (sfu.Answer, error) {
 	return a, nil
 }
 
-// bundle finishes each section that is in use, and returns the transport that they share.
-func (p *parser) bundle(finish func(*section) error) (transport, error) {
+// checkMIDs checks that every m-section has a mid of its own.
+func (p *parser) checkMIDs() error {
 	seen := map[string]bool{}
+	for _, s := range p.sections {
+		if s.MID == "" {
+			return &Error{s.line, "m-section without a mid"}
+		}
+		if seen[s.MID] {
+			return &Error{s.line, fmt.Sprintf("duplicate mid %.20q", s.MID)}
+		}
+		seen[s.MID] = true
+	}
+	return nil
+}
+
+// bundle finishes each section that is in use, and returns the transport that they share.
+func (p *parser) bundle() (transport, error) {
+	if err := p.checkMIDs(); err != nil {
+		return transport{}, err
+	}
 	grouped := map[string]bool{}
 	for _, mid := range p.group {
 		grouped[mid] = true
 	}
 	used, any := transport{}, false
 	for _, s := range p.sections {
-		if s.MID == "" {
-			return used, &Error{s.line, "m-section without a mid"}
-		}
-		if seen[s.MID] {
-			return used, &Error{s.line, fmt.Sprintf("duplicate mid %.20q", s.MID)}
-		}
-		seen[s.MID] = true
 		if s.Rejected {
 			continue
 		}
@@ -54,16 +64,11 @@ func (p *parser) bundle(finish func(*section) error) (transport, error) {
 		if !grouped[s.MID] {
 			return used, &Error{s.line, fmt.Sprintf("m-section %.20q is not in the BUNDLE group", s.MID)}
 		}
-		if err := finish(s); err != nil {
+		if err := s.finish(); err != nil {
 			return used, err
 		}
 		if err := used.merge(s.over(p.session), s.line); err != nil {
 			return used, err
-		}
-	}
-	for _, s := range p.sections { // the first of a bundle may be the only one to say how it is reached (RFC 9143 §7.1.3)
-		if s.foreign != "" && grouped[s.MID] && used.missing() != "" {
-			used = (&section{transport: used}).over(s.transport)
 		}
 	}
 	if used == (transport{}) {
@@ -109,7 +114,7 @@ func (t *transport) missing() string {
 	case t.setup == "":
 		return "setup"
 	case t.fingerprint.Value == "":
-		return "fingerprint of a known hash"
+		return "fingerprint with sha-256, sha-384 or sha-512"
 	}
 	return ""
 }

@@ -17,11 +17,13 @@ const (
 // Fragment is the body of type application/trickle-ice-sdpfrag (RFC 8840 §9): what ICE has to say and nothing else.
 type Fragment struct {
 	Ufrag, Pwd string // both or none
+	MID        string // of the m-section that has the credentials; empty at session level
 	Candidates int    // how many there are: this server reaches a client where its checks come from, and uses none
 	End        bool   // there are no more
 }
 
-// ParseFragment reads a fragment. Credentials may stand before the m-lines or behind one; in a bundle they are the same everywhere.
+// ParseFragment parses a fragment. It returns the first credentials, at session level or in an m-section: the other m-sections of a
+// BUNDLE group may have their own, which are not used.
 func ParseFragment(text string) (Fragment, error) {
 	if len(text) > MaxFragmentBytes {
 		return Fragment{}, &Error{0, fmt.Sprintf("%d bytes exceed the limit of %d", len(text), MaxFragmentBytes)}
@@ -29,22 +31,36 @@ func ParseFragment(text string) (Fragment, error) {
 	p := parser{offer: true}
 	var f Fragment
 	var t transport
-	for raw := range strings.SplitSeq(text, "\n") {
+	var mid string
+	endSection := func() {
+		if f.Ufrag == "" && t.ufrag != "" && t.pwd != "" {
+			f.Ufrag, f.Pwd, f.MID = strings.Clone(t.ufrag), strings.Clone(t.pwd), strings.Clone(mid)
+		}
+		if f.Ufrag != "" {
+			t = transport{}
+		}
+		mid = ""
+	}
+	for raw := range strings.SplitSeq(strings.TrimPrefix(text, byteOrderMark), "\n") {
 		if p.line++; p.line > maxFragmentLines {
 			return Fragment{}, p.errorf("more than %d lines", maxFragmentLines)
 		}
-		line := strings.TrimSuffix(raw, "\r")
-		if line == "" {
+		line := strings.TrimSpace(raw)
+		if line == "" || strings.HasPrefix(line, "c=") {
 			continue
+		}
+		if strings.HasPrefix(line, "m=") {
+			endSection()
+		} else if value, ok := strings.CutPrefix(line, "a=mid:"); ok {
+			mid = value
 		}
 		if err := p.fragment(&f, &t, line); err != nil {
 			return Fragment{}, err
 		}
 	}
-	if (t.ufrag == "") != (t.pwd == "") {
+	if endSection(); t != (transport{}) {
 		return Fragment{}, &Error{0, "no " + map[bool]string{true: "ice-ufrag", false: "ice-pwd"}[t.ufrag == ""]}
 	}
-	f.Ufrag, f.Pwd = strings.Clone(t.ufrag), strings.Clone(t.pwd)
 	return f, nil
 }
 

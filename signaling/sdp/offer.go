@@ -8,6 +8,7 @@
 package sdp
 
 import (
+	"cmp"
 	"hash/fnv"
 	"net/netip"
 	"slices"
@@ -23,10 +24,13 @@ func WriteOffer(o sfu.Offer) string {
 	return w.write(&o, nil)
 }
 
-// WriteAnswer returns the text of an answer to a client's offer, in which the server waits for the DTLS handshake to begin. What it
-// describes was agreed; the MIDs and formats are the client's. The foreign sections are those of its offer.
+// WriteAnswer returns the text of an answer to a client's offer. The MIDs and formats are the client's, and foreign is the result of
+// ParseOffer.
 func WriteAnswer(o sfu.Offer, foreign []Foreign) string {
 	w := writer{setup: "passive"}
+	if o.SetupActive {
+		w.setup = "active"
+	}
 	return w.write(&o, foreign)
 }
 
@@ -36,12 +40,11 @@ type writer struct {
 }
 
 func (w *writer) write(o *sfu.Offer, foreign []Foreign) string {
-	w.session(o)
-	first := true
+	group := bundleGroup(o)
+	w.session(o, group)
 	for i := range o.Sections {
 		foreign = w.reject(foreign, i)
-		w.section(o, &o.Sections[i], first)
-		first = first && o.Sections[i].Rejected
+		w.section(o, &o.Sections[i], len(group) > 0 && o.Sections[i].MID == group[0])
 	}
 	w.reject(foreign, len(o.Sections))
 	return w.String()
@@ -66,20 +69,27 @@ func (w *writer) line(parts ...string) {
 	w.WriteString("\r\n")
 }
 
-func (w *writer) session(o *sfu.Offer) {
+// bundleGroup returns the mids of the m-sections in use, the tagged one first (RFC 9143 §7.3.1).
+func bundleGroup(o *sfu.Offer) (group []string) {
+	for _, s := range o.Sections {
+		switch {
+		case s.Rejected:
+		case s.MID == o.Tagged:
+			group = slices.Insert(group, 0, s.MID)
+		default:
+			group = append(group, s.MID)
+		}
+	}
+	return group
+}
+
+func (w *writer) session(o *sfu.Offer, group []string) {
 	w.line("v=0")
 	// The version grows by one with every offer (RFC 3264 §8); the id stays the same for one server.
 	w.line("o=- ", strconv.FormatUint(sessionID(o.Fingerprint.Value), 10), " ", strconv.Itoa(o.Number), " IN IP4 0.0.0.0")
 	w.line("s=-")
 	w.line("t=0 0")
-	// A section out of use must not stand in the group (RFC 9143 §7.2.1).
-	var group []string
-	for _, s := range o.Sections {
-		if !s.Rejected {
-			group = append(group, s.MID)
-		}
-	}
-	if len(group) > 0 {
+	if len(group) > 0 && !o.Unbundled {
 		w.line("a=group:BUNDLE ", strings.Join(group, " "))
 	}
 	if w.setup == "actpass" { // an answer may not say so unless the offer did
@@ -116,7 +126,7 @@ func (w *writer) section(o *sfu.Offer, s *sfu.Section, tagged bool) {
 	if s.Rejected {
 		port = "0"
 	}
-	w.line("m=", s.Kind.String(), " ", port, " UDP/TLS/RTP/SAVPF ", strings.Join(formats, " "))
+	w.line("m=", s.Kind.String(), " ", port, " ", cmp.Or(s.Protocol, defaultProtocol), " ", strings.Join(formats, " "))
 	w.line("c=IN IP4 0.0.0.0")
 	w.line("a=mid:", s.MID)
 	if s.Rejected {
@@ -129,6 +139,9 @@ func (w *writer) section(o *sfu.Offer, s *sfu.Section, tagged bool) {
 	w.line("a=ice-pwd:", o.ICE.Pwd)
 	w.line("a=setup:", w.setup)
 	w.line("a=rtcp-mux")
+	if w.setup != "actpass" {
+		w.line("a=rtcp-mux-only") // RFC 9725 §4.4.1
+	}
 	w.line("a=rtcp-rsize")
 	if w.setup == "actpass" { // an answer may say so only if the offer did (RFC 3611 §5.3)
 		w.line("a=rtcp-xr:rcvr-rtt=all")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -37,6 +38,25 @@ type world struct {
 	room   string
 	host   string
 	web    *httptest.Server
+	log    logBuffer
+}
+
+// logBuffer collects the log of the handler and the media node.
+type logBuffer struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *logBuffer) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *logBuffer) contains(text string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Contains(l.text.String(), text)
 }
 
 func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
@@ -48,11 +68,12 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 	if change != nil {
 		change(&door, &cfg)
 	}
+	log := slog.New(slog.NewTextHandler(&w.log, nil))
 	var err error
 	if w.svc, err = signaling.New(cfg, nil); err != nil {
 		t.Fatal(err)
 	}
-	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc, Secret: transporttest.UfragKey(t)}, nil); err != nil {
+	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc, Secret: transporttest.UfragKey(t)}, log); err != nil {
 		t.Fatal(err)
 	}
 	media.Node = w.node
@@ -61,7 +82,7 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 		t.Fatal(err)
 	}
 	w.room, w.host = m.Room, m.HostToken
-	w.web = httptest.NewTLSServer(New(w.svc, door, nil))
+	w.web = httptest.NewTLSServer(New(w.svc, door, log))
 	t.Cleanup(func() {
 		w.web.Close()
 		if err := w.svc.Close(); err != nil {

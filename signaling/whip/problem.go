@@ -53,6 +53,8 @@ func fromService(err error) *Problem {
 	switch e.Code {
 	case wire.RoomFull:
 		status = http.StatusServiceUnavailable
+	case wire.UnsupportedCodec:
+		status = http.StatusUnprocessableEntity
 	case wire.SessionGone:
 		status = http.StatusNotFound
 	}
@@ -74,7 +76,7 @@ func refuse(w http.ResponseWriter, p *Problem) {
 	_ = json.NewEncoder(w).Encode(p) // a client that went away is none of ours
 }
 
-// wrongMethod refuses what a URL does not take; for GET, HEAD and PUT RFC 9725 §4.2 wants that.
+// wrongMethod refuses the methods that a URL does not support.
 func wrongMethod(allowed string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", allowed)

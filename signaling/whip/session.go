@@ -29,8 +29,12 @@ const (
 	typeFragment = "application/trickle-ice-sdpfrag" // RFC 8840 §9
 )
 
-// opener is what becomes of an offer: Ingest or Watch of the Service.
-type opener func(context.Context, signaling.StreamRequest) (*signaling.Stream, *sfu.Offer, error)
+// endpoint is the WHIP or the WHEP endpoint.
+type endpoint struct {
+	path      string
+	direction sfu.Direction // of the client's media
+	open      func(context.Context, signaling.StreamRequest) (*signaling.Stream, *sfu.Offer, error)
+}
 
 // session is one WHIP or WHEP session.
 type session struct {
@@ -57,67 +61,69 @@ func (s *session) over() bool {
 
 func newTag() string { return `"` + id.New("") + `"` }
 
-// offer takes an offer and makes a session of it.
-func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, open opener) {
+// offer handles POST.
+func (h *Handler) offer(w http.ResponseWriter, r *http.Request, e endpoint) {
 	from := ratelimit.SourceOf(r.RemoteAddr)
-	if p := h.knock(from); p != nil {
-		refuse(w, p)
+	if p := h.admitOffer(from); p != nil {
+		refuse(w, p) // not logged, because nothing limits the rate of these
 		return
 	}
-	entered := true
-	defer func() {
-		if entered { // nothing has come of it
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.guests.leave(from)
-		}
-	}()
-	if !accepts(r, typeOffer) {
-		refuse(w, problem(http.StatusNotAcceptable, "the answer has the media type "+typeOffer, "include it in the Accept header"))
+	p := h.createSession(w, r, e, from)
+	if p == nil {
 		return
+	}
+	h.mu.Lock()
+	h.guests.leave(from)
+	h.mu.Unlock()
+	h.log.Warn("whip: offer refused", slog.String("path", truncate(r.URL.Path)), slog.Int("status", p.Status), slog.String("reason", p.Detail),
+		slog.String("client", truncate(r.UserAgent())), slog.String("remote", r.RemoteAddr))
+	refuse(w, p)
+}
+
+// createSession answers an offer, or returns why it is refused.
+func (h *Handler) createSession(w http.ResponseWriter, r *http.Request, e endpoint, from netip.Prefix) *Problem {
+	if !accepts(r, typeOffer) {
+		return problem(http.StatusNotAcceptable, "the answer has the media type "+typeOffer, "include it in the Accept header")
 	}
 	text, p := body(w, r, typeOffer, sdp.MaxBytes)
 	if p != nil {
-		refuse(w, p)
-		return
+		return p
 	}
 	caller, ok := h.caller(r)
 	if !ok {
-		refuse(w, problem(http.StatusBadRequest, "the Authorization header is not of the form Bearer TOKEN", ""))
-		return
+		return problem(http.StatusBadRequest, "the Authorization header is not of the form Bearer TOKEN", "")
 	}
 	o, foreign, err := sdp.ParseOffer(text)
 	if err != nil {
-		refuse(w, problem(http.StatusBadRequest, "invalid offer: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the WebRTC library's offer unmodified, with one BUNDLE group and rtcp-mux"))
-		return
+		return problem(http.StatusBadRequest, "invalid offer: "+strings.TrimPrefix(err.Error(), "sdp: "), "send the WebRTC library's offer unmodified, with one BUNDLE group and rtcp-mux")
+	}
+	// Before the room is involved: even a failed join interrupts its end-to-end encryption.
+	if err := sfu.CheckClientOffer(&o, e.direction); err != nil {
+		return problem(http.StatusBadRequest, "unusable offer: "+err.Error(), "")
 	}
 	query := r.URL.Query()
-	stream, answer, err := open(r.Context(), signaling.StreamRequest{
-		Room: r.PathValue("room"), Caller: caller, Name: query.Get("name"), Client: software(r), Remote: r.RemoteAddr,
+	stream, answer, err := e.open(r.Context(), signaling.StreamRequest{
+		Room: r.PathValue("room"), Caller: caller, Name: query.Get("name"), Client: truncate(r.UserAgent()), Remote: r.RemoteAddr,
 		Screen: query.Get("source") == string(sfu.Screen), Offer: o,
 	})
 	if err != nil {
-		refuse(w, fromService(err))
-		return
+		return fromService(err)
 	}
 	s := &session{
 		token: sha256.Sum256([]byte(caller.Bearer)), from: from, stream: stream, etag: newTag(),
 		ufrag: o.ICE.Ufrag, pwd: o.ICE.Pwd, ice: answer.ICE,
 	}
 	for _, x := range answer.Sections {
-		if !x.Rejected {
+		if !x.Rejected && (s.tagged.MID == "" || x.MID == answer.Tagged) {
 			s.tagged = sfu.Section{MID: x.MID, Kind: x.Kind}
-			break
 		}
 	}
 	name := id.Secret()
-	s.url = path + r.PathValue("room") + "/" + name
+	s.url = e.path + r.PathValue("room") + "/" + name
 	if err := s.commit(r.Context()); err != nil {
 		stream.Close()
-		refuse(w, fromService(err))
-		return
+		return fromService(err)
 	}
-	entered = false
 	h.mu.Lock()
 	if h.sessions[name] == nil {
 		h.sessions[name] = s
@@ -125,7 +131,7 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 		h.guests.leave(from)
 	}
 	h.mu.Unlock()
-	h.log.Debug("whip: session created", slog.String("stream", stream.ID()), slog.String("path", path))
+	h.log.Debug("whip: session created", slog.String("stream", stream.ID()), slog.String("path", e.path))
 
 	w.Header().Set("Location", s.url)
 	w.Header().Set("ETag", s.etag)
@@ -137,11 +143,12 @@ func (h *Handler) offer(w http.ResponseWriter, r *http.Request, path string, ope
 	}
 	w.Header().Set("Content-Type", typeOffer)
 	w.WriteHeader(http.StatusCreated)
-	_, _ = io.WriteString(w, sdp.WriteAnswer(*answer, foreign)) // a client that went away is none of ours: its transport will not come up
+	_, _ = io.WriteString(w, sdp.WriteAnswer(*answer, foreign)) // if the client has gone, its transport times out
+	return nil
 }
 
-// knock counts an offer of an address, and the session that it may become.
-func (h *Handler) knock(from netip.Prefix) *Problem {
+// admitOffer counts an offer from an address, and the session that it may create.
+func (h *Handler) admitOffer(from netip.Prefix) *Problem {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweep()
@@ -156,18 +163,33 @@ func (h *Handler) knock(from netip.Prefix) *Problem {
 	return nil
 }
 
-// software is the client as it calls itself.
-func software(r *http.Request) string {
-	const most = 128
-	name := r.UserAgent()
-	if len(name) > most {
-		name = strings.ToValidUTF8(name[:most], "")
+// admitRequest counts a request to a session URL.
+func (h *Handler) admitRequest(r *http.Request) *Problem {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.guests.request(ratelimit.SourceOf(r.RemoteAddr), time.Now()) {
+		return nil
 	}
-	return name
+	p := problem(http.StatusTooManyRequests, "too many requests from this address", "try again later")
+	p.retryAfter = time.Second
+	return p
 }
 
-// mine returns the session of the URL to who has made it.
-func (h *Handler) mine(w http.ResponseWriter, r *http.Request) *session {
+// truncate shortens a client's text for logs.
+func truncate(text string) string {
+	const limit = 128
+	if len(text) > limit {
+		return strings.ToValidUTF8(text[:limit], "")
+	}
+	return text
+}
+
+// authorize returns the session of the URL if the request has its token. Otherwise it responds and returns nil.
+func (h *Handler) authorize(w http.ResponseWriter, r *http.Request) *session {
+	if p := h.admitRequest(r); p != nil {
+		refuse(w, p)
+		return nil
+	}
 	caller, ok := h.caller(r)
 	if !ok {
 		refuse(w, problem(http.StatusBadRequest, "the Authorization header is not of the form Bearer TOKEN", ""))
@@ -186,9 +208,16 @@ func (h *Handler) mine(w http.ResponseWriter, r *http.Request) *session {
 	return s
 }
 
-// end is DELETE.
+// get handles GET and HEAD of a session, which has no representation (RFC 9725 §4.1).
+func (h *Handler) get(w http.ResponseWriter, r *http.Request) {
+	if h.authorize(w, r) != nil {
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+// end handles DELETE.
 func (h *Handler) end(w http.ResponseWriter, r *http.Request) {
-	s := h.mine(w, r)
+	s := h.authorize(w, r)
 	if s == nil {
 		return
 	}
@@ -204,9 +233,9 @@ func (h *Handler) end(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusOK)
 }
 
-// patch takes what the client's ICE has to say (RFC 9725 §4.3).
+// patch handles trickle ICE and ICE restarts (RFC 9725 §4.3).
 func (h *Handler) patch(w http.ResponseWriter, r *http.Request) {
-	s := h.mine(w, r)
+	s := h.authorize(w, r)
 	if s == nil {
 		return
 	}
@@ -233,15 +262,16 @@ func (h *Handler) patch(w http.ResponseWriter, r *http.Request) {
 		refuse(w, problem(http.StatusPreconditionFailed, "If-Match does not match the ETag of the ICE session", "another request has restarted ICE"))
 		return
 	}
-	news := f.Ufrag != "" && (f.Ufrag != s.ufrag || f.Pwd != s.pwd)
+	// Candidates of another m-section may come with its own, unused credentials.
+	changed := f.Ufrag != "" && (f.Ufrag != s.ufrag || f.Pwd != s.pwd) && (any || f.MID == "" || f.MID == s.tagged.MID)
 	switch {
-	case any && f.Ufrag == "":
+	case any && f == sdp.Fragment{}:
 		refuse(w, problem(http.StatusBadRequest, "an ICE restart requires ice-ufrag and ice-pwd", "for trickle ICE, send the ETag in If-Match"))
 		return
-	case !any && !news: // candidates, which are not needed
+	case !changed && (!any || f.Ufrag == ""): // candidates, which the server does not need
 		w.WriteHeader(http.StatusNoContent)
 		return
-	case news:
+	case changed:
 		ice, err := s.stream.Restart(r.Context(), sfu.ICEParams{Ufrag: f.Ufrag, Pwd: f.Pwd})
 		if err != nil {
 			refuse(w, fromService(err))
@@ -264,7 +294,7 @@ func matches(values []string, etag string) (any, named bool) {
 	for _, v := range values {
 		for t := range strings.SplitSeq(v, ",") {
 			switch strings.TrimSpace(t) {
-			case "*":
+			case "*", `"*"`: // RFC 9725 §4.3.3 shows it in quotes
 				any = true
 			case etag:
 				named = true

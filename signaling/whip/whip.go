@@ -18,6 +18,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 )
@@ -33,8 +34,8 @@ type Config struct {
 	// PerAddress limits the concurrent sessions of one IPv4 address or IPv6 /64 [64].
 	PerAddress int
 	// OffersPerSecond and OfferBurst limit the offers of one source, including refused ones [2,
-	// 64]. Loopback is exempt from the per-source limits: a reverse proxy on this host must limit
-	// its clients.
+	// 64]. Requests to session URLs may be ten times as many. Loopback is exempt from the per-source
+	// limits: a reverse proxy on this host must limit its clients.
 	OffersPerSecond float64
 	OfferBurst      int
 }
@@ -71,17 +72,16 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 	}
 	h := &Handler{svc: svc, cfg: cfg, log: log, mux: http.NewServeMux(), sessions: map[string]*session{}}
 	h.guests.init(cfg)
-	for _, d := range []struct {
-		path string
-		open opener
-	}{{"/whip/", svc.Ingest}, {"/whep/", svc.Watch}} {
-		h.mux.HandleFunc("POST "+d.path+"{room}", func(w http.ResponseWriter, r *http.Request) { h.offer(w, r, d.path, d.open) })
+	for _, d := range []endpoint{{"/whip/", sfu.SendOnly, svc.Ingest}, {"/whep/", sfu.RecvOnly, svc.Watch}} {
+		h.mux.HandleFunc("POST "+d.path+"{room}", func(w http.ResponseWriter, r *http.Request) { h.offer(w, r, d) })
+		h.mux.HandleFunc("GET "+d.path+"{room}", describeEndpoint)
 		h.mux.HandleFunc("OPTIONS "+d.path+"{room}", preflight("POST"))
-		h.mux.HandleFunc(d.path+"{room}", wrongMethod("POST, OPTIONS"))
+		h.mux.HandleFunc(d.path+"{room}", wrongMethod("GET, HEAD, POST, OPTIONS"))
+		h.mux.HandleFunc("GET "+d.path+"{room}/{id}", h.get)
 		h.mux.HandleFunc("PATCH "+d.path+"{room}/{id}", h.patch)
 		h.mux.HandleFunc("DELETE "+d.path+"{room}/{id}", h.end)
 		h.mux.HandleFunc("OPTIONS "+d.path+"{room}/{id}", preflight("PATCH, DELETE"))
-		h.mux.HandleFunc(d.path+"{room}/{id}", wrongMethod("PATCH, DELETE, OPTIONS"))
+		h.mux.HandleFunc(d.path+"{room}/{id}", wrongMethod("GET, HEAD, PATCH, DELETE, OPTIONS"))
 	}
 	h.mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { refuse(w, nothingHere()) })
 	return h
@@ -98,6 +98,14 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	h.mux.ServeHTTP(w, r)
+}
+
+// describeEndpoint handles GET and HEAD of an endpoint. It has no content (RFC 9725 §4.1), and players recognize a WHEP URL by the media
+// type. The response is the same whether or not the room exists.
+func describeEndpoint(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", typeOffer)
+	w.Header().Set("Content-Length", "0")
+	w.WriteHeader(http.StatusOK)
 }
 
 // preflight answers what a browser asks before a page of another site may make a request (RFC 9725 §4.2 names the methods).

@@ -133,7 +133,8 @@ func TestRestart(t *testing.T) {
 		{"old tag", fragment, []string{"Content-Type", kind, "If-Match", view.etag}, 412},
 		{"weak tag", fragment, []string{"Content-Type", kind, "If-Match", "W/" + r.header.Get("ETag")}, 412},
 		{"no tag", fragment, []string{"Content-Type", kind}, 428},
-		{"no credentials", "a=end-of-candidates\r\n", []string{"Content-Type", kind, "If-Match", "*"}, 400},
+		{"trickle with any tag", "a=end-of-candidates\r\n", []string{"Content-Type", kind, "If-Match", "*"}, 204},
+		{"no credentials", "a=mid:0\r\n", []string{"Content-Type", kind, "If-Match", "*"}, 400},
 		{"half of them", "a=ice-ufrag:abcd\r\n", []string{"Content-Type", kind, "If-Match", "*"}, 400},
 		{"not a fragment", "v=0\r\n", []string{"Content-Type", kind, "If-Match", "*"}, 400},
 		{"another type", fragment, []string{"Content-Type", "application/sdp", "If-Match", "*"}, 415},
@@ -171,10 +172,8 @@ func TestRefusals(t *testing.T) {
 		status                   int
 		code                     string
 	}{
-		{"a page to look at", "GET", whip, "", nil, 405, "bad_request"},
-		{"its head", "HEAD", whep, "", nil, 405, ""},
 		{"put", "PUT", whip, offer, sdp, 405, "bad_request"},
-		{"get of a session", "GET", whip + "/x", "", nil, 405, "bad_request"},
+		{"get of a session", "GET", whip + "/x", "", nil, 404, "not_found"},
 		{"no such session", "DELETE", whip + "/x", "", nil, 404, "not_found"},
 		{"no such path", "POST", whip + "/x/y", offer, sdp, 404, "not_found"},
 		{"json", "POST", whip, "{}", []string{"Content-Type", "application/json"}, 415, "bad_request"},
@@ -182,7 +181,6 @@ func TestRefusals(t *testing.T) {
 		{"who wants json", "POST", whip, offer, with("Accept", "application/json, application/sdp;q=0"), 406, "bad_request"},
 		{"no offer", "POST", whip, "", sdp, 400, "bad_request"},
 		{"garbage", "POST", whep, "v=1", sdp, 400, "bad_request"},
-		{"passive", "POST", whip, strings.Replace(offer, "actpass", "passive", 1), sdp, 400, "bad_request"},
 		{"a codec of nobody", "POST", whip, strings.ReplaceAll(offer, "opus/48000/2", "speex/8000"), sdp, 400, "bad_request"},
 		{"too large", "POST", whip, offer + strings.Repeat("a=x\r\n", 20000), sdp, 413, "too_large"},
 		{"no such room", "POST", "/whip/zzz", offer, sdp, 404, "not_found"},

@@ -77,6 +77,12 @@ func (s *State) SelectProgram(publishers []Publisher) Program {
 	return program
 }
 
+// StreamVideo returns the video track of the WHIP stream that SelectProgram would choose, or "".
+func StreamVideo(publishers []Publisher) string {
+	program, _ := selectStream(publishers)
+	return program.Video
+}
+
 func selectStream(publishers []Publisher) (program Program, ok bool) {
 	for _, p := range slices.Backward(publishers) {
 		if !p.Stream || p.liveTrack(wire.Camera, wire.Screen, wire.Microphone, wire.ScreenAudio) == "" {
