@@ -30,7 +30,7 @@ func clientOffer(d sfu.Direction, change ...func(*sfu.ClientOffer)) sfu.ClientOf
 				{PayloadType: 120, Name: "OPUS", ClockRate: 48000, Channels: 2, FMTP: "stereo=1", Feedback: []string{"transport-cc", "nack"}},
 			}}},
 			{Kind: sfu.Video, AnswerSection: sfu.AnswerSection{MID: "v", Direction: d, Extensions: ext, SSRCs: []uint32{77}, RTXSSRC: 78, Codecs: []sfu.Codec{
-				{PayloadType: 100, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=0;profile-level-id=42e01f"},
+				{PayloadType: 100, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=2;profile-level-id=42e01f"},
 				{PayloadType: 101, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=1;profile-level-id=64001f"},
 				{PayloadType: 102, Name: "H264", ClockRate: 90000, FMTP: "packetization-mode=1; profile-level-id=42e01f", RTX: 103, Feedback: []string{"nack", "nack pli", "goog-remb"}},
 				{PayloadType: 50, Name: "VP9", ClockRate: 90000, FMTP: "profile-id=2"},
@@ -78,7 +78,7 @@ func TestAnswerToAPublisher(t *testing.T) {
 	f := start(t)
 	_, a := f.offered("whip", clientOffer(sfu.SendRecv), whipSources...)
 	want := `a recvonly microphone opus:120/0(stereo=1)[transport-cc] 9 11 rids=[] ssrc=false rtx=false
-v recvonly camera H264:102/103(packetization-mode=1; profile-level-id=42e01f)[nack nack pli] VP8:51/0()[] 9 10 rids=[] ssrc=false rtx=false
+v recvonly camera H264:102/103(packetization-mode=1;profile-level-id=42e01f)[nack nack pli] VP8:51/0()[] 9 10 rids=[] ssrc=false rtx=false
 `
 	if diff := cmp.Diff(want, describe(a)); diff != "" {
 		t.Errorf("answer (-want +got):\n%s", diff)
@@ -133,7 +133,7 @@ func TestAnswerToSimulcast(t *testing.T) {
 func TestViewerThatOffers(t *testing.T) {
 	f := start(t)
 	view, a := f.offered("whep", clientOffer(sfu.RecvOnly))
-	want := `a sendonly  opus:120/0(stereo=1)[transport-cc] 9 11 rids=[] ssrc=true rtx=false
+	want := `a sendonly  opus:120/0(stereo=1;sprop-stereo=1)[transport-cc] 9 11 rids=[] ssrc=true rtx=false
 v sendonly  H264:102/103(packetization-mode=1; profile-level-id=42e01f)[nack nack pli] VP8:51/0()[] 9 rids=[] ssrc=true rtx=true
 `
 	if diff := cmp.Diff(want, describe(a)); diff != "" {
