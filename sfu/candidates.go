@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
@@ -68,6 +69,30 @@ func candidates(cfg *Config, local netip.AddrPort) ([]transport.Candidate, error
 		return nil, errors.New("sfu: no usable address for ICE candidates: set a public address")
 	}
 	return out, nil
+}
+
+// addressLookup is the state for refreshing a node's candidates.
+type addressLookup struct {
+	at     atomic.Int64                            // time of the last refresh
+	public atomic.Pointer[func() []netip.AddrPort] // nil: Config.Public
+}
+
+// FollowPublicAddresses makes a node offer what list returns instead of Config.Public. The node
+// calls list about once per second while it makes offers; list must not block.
+func FollowPublicAddresses(n *Node, list func() []netip.AddrPort) {
+	n.lookup.public.Store(&list)
+	refreshCandidates(n)
+}
+
+// refreshCandidates keeps the previous candidates if there is no address, since they may return.
+func refreshCandidates(n *Node) {
+	cfg := n.cfg
+	if list := n.lookup.public.Load(); list != nil {
+		cfg.Public = (*list)()
+	}
+	if cands, err := candidates(&cfg, n.LocalAddr()); err == nil {
+		storeCandidates(n, cands)
+	}
 }
 
 // hostAddresses returns the addresses of the machine that a client can reach it at.

@@ -167,9 +167,9 @@ type Node struct {
 	log         *slog.Logger
 	shards      []*shard
 	candidates  atomic.Pointer[[]Candidate]
-	lookedAt    atomic.Int64 // when they were looked up last; 0: at the start
-	fingerprint Fingerprint  // of the certificate of every shard
-	epoch       time.Time    // zero of the packet clock, which all shards share
+	lookup      addressLookup
+	fingerprint Fingerprint // of the certificate of every shard
+	epoch       time.Time   // zero of the packet clock, which all shards share
 
 	places   directory
 	carried  *outbound // nil without Beside
@@ -310,11 +310,9 @@ func (n *Node) LocalAddr() netip.AddrPort { return n.shards[0].sock.LocalAddr() 
 // Candidates returns what is offered to clients. The machine may have got other addresses since the start, so whoever asks looks, unless
 // somebody has just done so.
 func (n *Node) Candidates() []Candidate {
-	at, now := n.lookedAt.Load(), n.now()
-	if (at == 0 || now-at >= int64(time.Second)) && n.lookedAt.CompareAndSwap(at, now) {
-		if cands, err := candidates(&n.cfg, n.LocalAddr()); err == nil { // else what was there may come back
-			storeCandidates(n, cands)
-		}
+	at, now := n.lookup.at.Load(), n.now()
+	if (at == 0 || now-at >= int64(time.Second)) && n.lookup.at.CompareAndSwap(at, now) {
+		refreshCandidates(n)
 	}
 	return *n.candidates.Load()
 }

@@ -112,7 +112,7 @@ type Server struct {
 // Media configures the media port and its limits.
 type Media struct {
 	Port            int      `toml:"port" doc:"UDP port for all media, on all addresses. By default it has the same number as the HTTPS port, to simplify firewall rules. 0 selects a free port."`
-	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Interface addresses are detected automatically."`
+	PublicAddresses []string `toml:"public_addresses" doc:"IP addresses or host names at which clients reach this machine but that are not on its interfaces (NAT, floating addresses). Names are looked up every 15 seconds. Interface addresses are detected automatically."`
 	MaxSessions     int      `toml:"max_sessions" doc:"Maximum number of concurrent media sessions. Each may hold about 1 MiB of packets for retransmission."`
 	MaxParticipants int      `toml:"max_participants" doc:"Maximum number of participants per meeting."`
 	MaxViewers      int      `toml:"max_viewers" doc:"Maximum number of broadcast (WHEP) viewers per meeting. Viewers are not participants, but count toward max_sessions."`

@@ -3,6 +3,7 @@ package config
 import (
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 )
@@ -59,3 +60,9 @@ func listenPort(address string) int {
 	port, _ := strconv.Atoi(text)
 	return port
 }
+
+// hostName matches DNS names. The last label begins with a letter, so that a mistyped IPv4 address
+// is not taken for a name.
+var hostName = regexp.MustCompile(`^(?i:([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?\.?)$`)
+
+func isHostName(s string) bool { return len(s) <= 253 && hostName.MatchString(s) }

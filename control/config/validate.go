@@ -48,8 +48,9 @@ func (c Config) validate() []Problem {
 	for _, a := range c.Media.PublicAddresses {
 		addr, err := netip.ParseAddr(a)
 		switch {
+		case err != nil && isHostName(a):
 		case err != nil:
-			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address, without a port; host names are not resolved", a)
+			wrong("media.public_addresses", "%q: want an IPv4 or IPv6 address or a host name, without a port", a)
 		case addr.IsUnspecified() || addr.IsMulticast() || addr.Zone() != "":
 			wrong("media.public_addresses", "%q: want a unicast address without a zone", a)
 		}

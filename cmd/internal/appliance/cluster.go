@@ -151,20 +151,10 @@ func (c *cluster) id() string { return c.identity.Authority().Pin().ClusterID() 
 
 // attachMeetings lets the cluster advertise and measure the media plane, and record its events.
 func (c *cluster) attachMeetings(m *meetings, maxSessions int) {
-	c.members.SetMedia(m.mediaAddresses())
+	c.members.SetMedia(listMediaAddresses(m.node))
 	meter := &loadMeter{meetings: m, last: node.Load{MaxSessions: maxSessions}}
 	c.loads = append([]func(*node.Load){meter.measure}, c.loads...)
 	c.activity = m.activity.Log
-}
-
-// mediaAddresses returns the UDP addresses at which clients reach the media port.
-func (m *meetings) mediaAddresses() (addrs []netip.AddrPort) {
-	for _, candidate := range m.node.Candidates() {
-		if !candidate.TCP {
-			addrs = append(addrs, candidate.Addr)
-		}
-	}
-	return addrs
 }
 
 func (c *cluster) measureLoad() (load node.Load) {

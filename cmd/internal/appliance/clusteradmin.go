@@ -49,7 +49,7 @@ func (ca *clusterAdmin) ClusterStatus() admin.ClusterStatus {
 		nodes = c.members.List()
 		status.Member, status.ID, status.KeyRevision, status.CertificateExpires = true, c.id(), c.members.Stats().Keys, c.identity.Expiry()
 	} else {
-		self := node.Info{ID: a.nodeName(), State: node.Alive, Version: a.opts.Version, Region: a.cfg.Cluster.Region, Zone: a.cfg.Cluster.Zone, Media: a.meetings.mediaAddresses()}
+		self := node.Info{ID: a.nodeName(), State: node.Alive, Version: a.opts.Version, Region: a.cfg.Cluster.Region, Zone: a.cfg.Cluster.Zone, Media: listMediaAddresses(a.meetings.node)}
 		(&loadMeter{meetings: a.meetings, last: node.Load{MaxSessions: a.cfg.Media.MaxSessions}}).measure(&self.Load)
 		nodes = []node.Info{self}
 	}

@@ -45,6 +45,7 @@ type meetings struct {
 	cascade    *cascade.Media // nil on a single node
 	sockets    []*udp.Socket  // of the node
 	relay      *turnServer
+	public     *publicHosts
 	keys       *relay.Relay  // nil: no KMS
 	identity   *identityLink // nil: no identity service
 	steering   steering
@@ -96,7 +97,8 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	m.rooms = signaling.NewRooms(roomIDs, m.store)
 	m.database = store.NewMonitor(m.store)
 	m.rooms.SetEnvironment(signaling.RoomEnvironment{Monitor: m.database, HasMeeting: m.Running})
-	m.relay = &turnServer{cfg: cfg.TURN, log: log, sockets: &opts.Process.Sockets, clustered: routes != nil}
+	m.public = startPublicHosts(cfg.Media.PublicAddresses, log)
+	m.relay = &turnServer{cfg: cfg.TURN, log: log, sockets: &opts.Process.Sockets, public: m.public}
 	if err := m.relay.loadCredentials(seed); err != nil {
 		return nil, err
 	}
@@ -145,10 +147,6 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		m.releaser.Observer = m.cascade.Observe(m.service)
 	}
 	m.relay.allocated = m.releaser.allocated
-	public, err := publicAddresses(cfg.Media)
-	if err != nil {
-		return nil, err
-	}
 	mediaKey := seed.Derive("media").Key()
 	secret, err := transport.NewUfragKey(mediaKey[:])
 	if err != nil {
@@ -164,7 +162,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	m.steering.sessions = cfg.Media.MaxSessions
 	if err = m.openMediaNode(opts.Process, sfu.Config{
 		Listen:        netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(cfg.Media.Port)),
-		Public:        public,
+		Public:        m.public.listForMedia(),
 		Secret:        secret,
 		Observer:      m.releaser,
 		Recorder:      m.recorder,
@@ -182,6 +180,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	}, log); err != nil {
 		return nil, fmt.Errorf("media.port: %w (%s)", err, doctorHint)
 	}
+	sfu.FollowPublicAddresses(m.node, m.public.listForMedia)
 	m.steering.expose(metrics)
 	if media.Node = m.node; m.cascade != nil {
 		startCascade(m.cascade, metrics)
@@ -279,19 +278,6 @@ func exposeQualityScores(metrics *obs.Metrics, node *sfu.Node) {
 	}
 }
 
-// publicAddresses parses media.public_addresses. Port 0 stands for the media port.
-func publicAddresses(m config.Media) ([]netip.AddrPort, error) {
-	out := make([]netip.AddrPort, 0, len(m.PublicAddresses))
-	for _, text := range m.PublicAddresses {
-		addr, err := netip.ParseAddr(text)
-		if err != nil {
-			return nil, fmt.Errorf("media.public_addresses: %w", err)
-		}
-		out = append(out, netip.AddrPortFrom(addr, 0))
-	}
-	return out, nil
-}
-
 // origins returns the allowed origin of the web client, which behind a reverse proxy differs from
 // the Host header.
 func origins(serverURL string) []string {
@@ -331,6 +317,9 @@ func (m *meetings) close() error {
 	}
 	if m.relay != nil {
 		errs = append(errs, m.relay.close())
+	}
+	if m.public != nil {
+		m.public.close()
 	}
 	if m.streams != nil {
 		errs = append(errs, m.streams.Close())

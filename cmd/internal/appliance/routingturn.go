@@ -2,7 +2,8 @@ package appliance
 
 import (
 	"context"
-	"net/netip"
+	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -11,20 +12,24 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 	"github.com/sotto-edge/sotto/internal/control/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/control/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/turn/nodelink"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/turn"
-	"github.com/sotto-edge/sotto/turn/policy"
 )
 
-// relayRefreshInterval is how often missing TURN URLs of other nodes are requested again.
-const relayRefreshInterval = time.Second
+const (
+	relayRetryInterval   = time.Second      // between requests to a node that has not answered
+	relayRefreshInterval = 10 * time.Second // between requests to one that has: its addresses may change
+)
 
 // clusterRelays adds a second node to the TURN servers of clients, and lets this node's TURN server
-// reach the media ports of the others. All nodes derive their TURN secret from the same seed.
+// reach the media ports and allocations of the others. All nodes derive their TURN secret from the
+// same seed.
 type clusterRelays struct {
-	routing *routing
-	askURLs proxy.Procedure[struct{}, []string]
+	routing  *routing
+	askInfo  proxy.Procedure[struct{}, relayInfo]
+	listener net.Listener // for datagrams from the allocations of other nodes
 
 	mu    sync.Mutex
 	known map[node.ID]nodeRelay
@@ -33,14 +38,19 @@ type clusterRelays struct {
 // nodeRelay is the TURN server of one process of another node.
 type nodeRelay struct {
 	incarnation uint64
-	urls        []string // empty: TURN is disabled there
+	relayInfo   // without URLs if TURN is disabled there
+	fetched     time.Time
 }
 
 func newClusterRelays(r *routing) *clusterRelays {
 	return &clusterRelays{
 		routing: r, known: map[node.ID]nodeRelay{},
-		askURLs: proxy.NewProcedure(r.proxy, "turn-urls", func(context.Context, struct{}) ([]string, error) {
-			return r.meetings.relay.nodeURLs, nil
+		listener: r.links.Listen(nodelink.Protocol),
+		askInfo: proxy.NewProcedure(r.proxy, "turn-info", func(context.Context, struct{}) (relayInfo, error) {
+			if info := r.meetings.relay.network.info.Load(); info != nil {
+				return *info, nil
+			}
+			return relayInfo{}, nil
 		}),
 	}
 }
@@ -54,98 +64,104 @@ func (c *clusterRelays) For(ctx context.Context, p signaling.Principal) ([]wire.
 		return nil, err
 	}
 	// The cluster's host name may lead to a load balancer, so it is used only where TLS needs it.
-	secure := slices.DeleteFunc(slices.Clone(relay.urls), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
-	servers[0].URLs = slices.Concat(relay.nodeURLs, secure)
+	own := relay.network.info.Load()
+	secure := slices.DeleteFunc(slices.Clone(own.clientURLs), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
+	servers[0].URLs = slices.Concat(own.URLs, secure)
 	standbys := placement.Standbys(p.Room, c.routing.members.Self(), c.routing.members.List())
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, n := range standbys {
-		if second := servers[0]; len(c.known[n.ID].urls) > 0 {
-			second.URLs = c.known[n.ID].urls
+		if second := servers[0]; len(c.known[n.ID].URLs) > 0 {
+			second.URLs = c.known[n.ID].URLs
 			return append(servers, second), nil
 		}
 	}
 	return servers, nil
 }
 
-// follow tracks the TURN servers and media ports of the other nodes until the context ends.
+// follow exchanges media ports and TURN addresses with the other nodes until the context ends.
 func (c *clusterRelays) follow(ctx context.Context) error {
-	relay := c.routing.meetings.relay
-	if relay.server == nil {
-		<-ctx.Done()
-		return nil
+	server, members := c.routing.meetings.relay.server, c.routing.members
+	senders := map[node.ID]*nodelink.Sender{}
+	var serving sync.WaitGroup
+	defer func() {
+		for _, s := range senders {
+			s.Close()
+		}
+		serving.Wait()
+	}()
+	if server != nil {
+		serving.Go(func() { nodelink.Serve(ctx, c.listener, server.Deliver) })
 	}
 	for {
-		changed := c.routing.members.Changed()
-		others := c.routing.listOthers()
-		var media []netip.AddrPort
-		for _, n := range others {
-			media = append(media, n.Media...)
+		if media := listMediaAddresses(c.routing.meetings.node); !slices.Equal(media, members.Self().Media) {
+			members.SetMedia(media)
 		}
-		relay.peers.allow(media)
-		c.fetchURLs(ctx, others)
+		changed := members.Changed()
+		if others := c.routing.listOthers(); server != nil {
+			server.SetNodes(c.describeNodes(others, senders)) // the media ports do not wait for a slow node
+			if c.fetchInfo(ctx, others) {
+				server.SetNodes(c.describeNodes(others, senders))
+			}
+		}
 		select {
 		case <-changed:
-		case <-time.After(relayRefreshInterval):
+		case <-time.After(relayRetryInterval):
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-func (c *clusterRelays) fetchURLs(ctx context.Context, others []node.Info) {
-	c.mu.Lock()
-	others = slices.DeleteFunc(others, func(n node.Info) bool {
-		known, ok := c.known[n.ID]
-		return !n.Reachable() || ok && known.incarnation == n.Incarnation
-	})
-	c.mu.Unlock()
-	ids := make([]node.ID, len(others))
-	for i, n := range others {
-		ids[i] = n.ID
+// describeNodes returns the other nodes for the TURN server, and keeps a sender for each reachable
+// one that relays.
+func (c *clusterRelays) describeNodes(others []node.Info, senders map[node.ID]*nodelink.Sender) (nodes []turn.Node) {
+	own, region := c.routing.meetings.relay.network.info.Load(), c.routing.members.Self().Region
+	unused := maps.Clone(senders)
+	for _, other := range others {
+		c.mu.Lock()
+		info := c.known[other.ID]
+		c.mu.Unlock()
+		n := turn.Node{Media: other.Media}
+		if other.Reachable() && len(info.Addresses) > 0 {
+			if senders[other.ID] == nil {
+				senders[other.ID] = nodelink.NewSender(func(ctx context.Context) (net.Conn, error) {
+					return c.routing.links.Dial(ctx, other.ID, nodelink.Protocol)
+				})
+			}
+			delete(unused, other.ID)
+			n.Addresses, n.FirstPort, n.LastPort, n.Send = info.Addresses, info.FirstPort, info.LastPort, senders[other.ID].Send
+			n.SharesNAT = (own.BehindNAT || info.BehindNAT) && other.Region == region
+		}
+		nodes = append(nodes, n)
 	}
+	for id, s := range unused {
+		s.Close()
+		delete(senders, id)
+	}
+	return nodes
+}
+
+// fetchInfo asks the nodes whose information is missing or old, and reports whether there were any.
+func (c *clusterRelays) fetchInfo(ctx context.Context, others []node.Info) bool {
+	var ids []node.ID
+	incarnations := map[node.ID]uint64{}
+	c.mu.Lock()
+	for _, n := range others {
+		if known := c.known[n.ID]; n.Reachable() && (known.incarnation != n.Incarnation || time.Since(known.fetched) > relayRefreshInterval) {
+			ids, incarnations[n.ID] = append(ids, n.ID), n.Incarnation
+		}
+	}
+	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, gatherTimeout)
 	defer cancel()
-	results := c.askURLs.Call(ctx, ids, struct{}{})
+	results := c.askInfo.Call(ctx, ids, struct{}{})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i, result := range results {
+	for _, result := range results {
 		if result.Err == nil {
-			c.known[result.Node] = nodeRelay{others[i].Incarnation, result.Value}
+			c.known[result.Node] = nodeRelay{incarnations[result.Node], result.Value, time.Now()}
 		}
 	}
-}
-
-// clusterPeers extends the peer policies of a TURN server to the media ports of other nodes. The
-// zero value does nothing.
-type clusterPeers struct {
-	policies []*policy.Peers
-	local    []netip.Prefix
-	media    []netip.AddrPort // of this node
-}
-
-// newClusterPeers adapts the configuration of a TURN server. A policy does not tell this node's
-// media port from others, so the server must relay to all of them over the network instead of
-// within the process. Behind a NAT nothing changes: the node may not reach its own public address,
-// and the policies permit those of the other nodes anyway.
-func newClusterPeers(tc *turn.Config, local []netip.Prefix, media []netip.AddrPort) clusterPeers {
-	for _, m := range media {
-		isLocal := func(p netip.Prefix) bool { return p.Addr().Unmap() == m.Addr().Unmap() }
-		if !m.Addr().IsLoopback() && !slices.ContainsFunc(local, isLocal) {
-			return clusterPeers{}
-		}
-	}
-	tc.Media = nil
-	c := clusterPeers{policies: []*policy.Peers{tc.Peers}, local: local, media: media}
-	for _, realm := range tc.Realms {
-		c.policies = append(c.policies, realm.Peers)
-	}
-	return c
-}
-
-// allow permits the given media ports, in addition to this node's.
-func (c clusterPeers) allow(others []netip.AddrPort) {
-	for _, p := range c.policies {
-		p.Know(c.local, slices.Concat(c.media, others))
-	}
+	return len(ids) > 0
 }

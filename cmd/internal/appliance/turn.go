@@ -41,16 +41,13 @@ type turnServer struct {
 	authority *auth.Authority
 	realms    []turn.Realm // in addition to the default realm
 	engine    engine
-	guarded   []netip.AddrPort // UDP ports that carry nothing but TURN
+	public    *publicHosts
 	allocated func()
 	server    *turn.Server // nil: TURN is disabled
-	urls      []string
+	network   turnNetwork
 	ports     turnPorts
 	sockets   *upgrade.Sockets
 	closing   sync.Once
-	clustered bool
-	nodeURLs  []string // by address, because in a cluster the host name may lead to any node
-	peers     clusterPeers
 }
 
 // IssueTURNCredentials computes time-limited credentials from the seed in the data directory. The
@@ -108,39 +105,12 @@ func addCredentials(cfg *auth.Config, users, secrets []string) {
 	}
 }
 
-// open starts the server.
+// open starts the server. port and node are nil if the process has no HTTPS and media ports.
 func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.Mux, node *sfu.Node, metrics *obs.Metrics) (err error) {
 	local, err := localPrefixes()
 	if err != nil {
 		return err
 	}
-	tc := turn.Config{
-		Auth: r.authority, Peers: policy.NewPeers(parsePrefixes(r.cfg.AllowPeers), parsePrefixes(r.cfg.DenyPeers)),
-		FirstPort: uint16(r.cfg.FirstPort), LastPort: uint16(r.cfg.LastPort), Log: r.log.With("for", "turn"), Allocated: r.allocated,
-		Limits: turn.Limits{
-			Allocations: r.cfg.Allocations, UserAllocations: r.cfg.UserAllocations,
-			UserBytes: float64(r.cfg.UserBytes), RealmBytes: float64(r.cfg.TotalBytes),
-		},
-	}
-	var media []netip.AddrPort
-	for _, c := range node.Candidates() {
-		if !c.TCP {
-			media = append(media, c.Addr)
-		}
-	}
-	tc.Sources = policy.NewSources(parsePrefixes(r.cfg.AllowSources), parsePrefixes(r.cfg.DenySources))
-	tc.Peers.Know(local, media)
-	tc.Realms = r.realms
-	for _, text := range r.cfg.Alternates {
-		if a, err := netip.ParseAddrPort(text); err == nil {
-			tc.Alternates = append(tc.Alternates, netip.AddrPortFrom(a.Addr().Unmap(), a.Port()))
-		}
-	}
-	for _, x := range r.realms {
-		x.Peers.Know(local, media)
-	}
-	pickAddresses(&tc.Relay4, &tc.Relay6, parseAddrs(r.cfg.RelayAddresses), local)
-	pickAddresses(&tc.Public4, &tc.Public6, parseAddrs(cfg.Media.PublicAddresses), nil)
 	relayAddrs, err := relayAddresses(r.cfg)
 	if err == nil {
 		r.engine, err = openEngine(r.cfg, relayAddrs)
@@ -148,52 +118,84 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 	if err != nil {
 		return err
 	}
-	tc.Offloader, tc.ListenPeers = r.engine.offloader, r.engine.listenPeers()
 	if r.engine.Degraded != nil {
 		r.log.Warn("TURN kernel offload is unavailable or incomplete", "engine", r.engine.offloader.Engine(), "err", oneLine(r.engine.Degraded))
 	}
-	d, err := r.listen(local, cert)
+	tc := r.newServerConfig()
+	listeners := &turnListenerSet{cfg: r.cfg, log: r.log, cert: cert, sockets: r.sockets, engine: &r.engine}
+	r.network = turnNetwork{cfg: cfg, log: r.log, public: r.public, node: node, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
+	for _, realm := range r.realms {
+		r.network.policies = append(r.network.policies, realm.Peers)
+	}
+	r.network.updatePolicies(local)
+
+	d, err := listeners.openMain(local)
 	if err != nil {
-		return fmt.Errorf("turn.listen: %w", err)
+		return err
 	}
+	addrs := r.network.chooseAddresses(local)
+	if err := listeners.openAdditional(&d, local, addrs.Discovery); err != nil {
+		d.close()
+		return err
+	}
+	tc.Relay4, tc.Relay6, tc.Public4, tc.Public6 = addrs.Relay4, addrs.Relay6, addrs.Public4, addrs.Public6
 	tc.Sockets, tc.Listeners = d.sockets, d.listeners
-	for _, s := range d.sockets {
-		r.guarded = append(r.guarded, s.LocalAddr())
-	}
-	tc.Guard = r.openFilter(cfg, node)
-	plain, secure := tc.Sockets[0].LocalAddr().Port(), uint16(0)
-	if last := tc.Listeners[len(tc.Listeners)-1]; last.Transport != turn.TCP {
-		secure = last.Addr().(*net.UDPAddr).AddrPort().Port()
-	}
-	r.ports = turnPorts{plain: plain, secure: secure, https: publicHTTPSPort(cfg, port)}
-	r.urls = turnURLs(cfg, tc, r.ports)
-	r.nodeURLs = turnURLs(config.Config{}, tc, turnPorts{plain: plain})
-	if r.cfg.SharedPorts {
+	tc.Guard = r.openFilter(cfg, d.listUDPAddresses(), node)
+	if r.cfg.SharedPorts && node != nil {
 		tc.Sockets = append(tc.Sockets, r.engine.share(node.RelayPort()))
+	}
+	if r.cfg.SharedPorts && port != nil {
+		listeners.ports.https = publicHTTPSPort(cfg, port)
 		tc.Listeners = append(tc.Listeners,
 			turn.Listener{Listener: port.TURN, Transport: turn.TCP}, turn.Listener{Listener: port.TURNTLS, Transport: turn.TLS})
 	}
-	tc.Media = mediaPort{node}
-	if r.clustered {
-		r.peers = newClusterPeers(&tc, local, media)
+	if node != nil {
+		tc.Media = mediaPort{node}
 	}
-	if r.server, err = turn.New(tc); err != nil {
+	server, err := turn.New(tc)
+	if err != nil {
 		return err
 	}
-	node.Carry(udp.Inside, turnCarrier{r.server, node.LocalAddr().Port()})
+	r.network.start(server, local)
+	r.server, r.ports = server, listeners.ports
+	if node != nil {
+		node.Carry(udp.Inside, turnCarrier{r.server, node.LocalAddr().Port()})
+	}
 	obs.Expose(metrics, "sotto_turn", func() (turn.Stats, error) { return r.server.Stats(), nil })
+	metrics.CounterFunc("sotto_turn_proxy_refused_total", "Connections from trusted proxies that had no valid PROXY protocol header.",
+		func() float64 { return float64(listeners.proxyRefused.Load()) })
 	r.engine.expose(metrics)
-	r.log.Info("relaying", "urls", r.urls, "engine", r.server.Engine(), "on", r.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
+	r.log.Info("relaying", "urls", r.network.info.Load().clientURLs, "engine", r.server.Engine(), "on", r.engine.Interfaces, "from4", tc.Relay4, "from6", tc.Relay6)
 	return nil
+}
+
+// newServerConfig returns the server's configuration, except for its addresses and sockets.
+func (r *turnServer) newServerConfig() turn.Config {
+	tc := turn.Config{
+		Auth: r.authority, Realms: r.realms, Peers: policy.NewPeers(parsePrefixes(r.cfg.AllowPeers), parsePrefixes(r.cfg.DenyPeers)),
+		Sources:   policy.NewSources(parsePrefixes(r.cfg.AllowSources), parsePrefixes(r.cfg.DenySources)),
+		FirstPort: uint16(r.cfg.FirstPort), LastPort: uint16(r.cfg.LastPort), DefaultFamily: chooseDefaultFamily(r.cfg.DefaultAddressFamily),
+		Offloader: r.engine.offloader, ListenPeers: r.engine.listenPeers(), Log: r.log.With("for", "turn"), Allocated: r.allocated,
+		Limits: turn.Limits{
+			Allocations: r.cfg.Allocations, UserAllocations: r.cfg.UserAllocations,
+			UserBytes: float64(r.cfg.UserBytes), RealmBytes: float64(r.cfg.TotalBytes),
+		},
+	}
+	for _, text := range r.cfg.Alternates {
+		if a, err := netip.ParseAddrPort(text); err == nil {
+			tc.Alternates = append(tc.Alternates, netip.AddrPortFrom(a.Addr().Unmap(), a.Port()))
+		}
+	}
+	return tc
 }
 
 // openFilter starts the eBPF packet filter if the kernel relays. Without it the server enforces the
 // same limits, at a higher cost.
-func (r *turnServer) openFilter(cfg config.Config, node *sfu.Node) turn.Guard {
+func (r *turnServer) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu.Node) turn.Guard {
 	if !r.cfg.SharedPorts {
 		node = nil
 	}
-	if err := r.engine.openFilter(cfg, r.guarded, node, r.log); err != nil {
+	if err := r.engine.openFilter(cfg, ports, node, r.log); err != nil {
 		r.log.Warn("TURN packet filter unavailable", "err", err)
 	}
 	if r.engine.filter == nil {
@@ -221,24 +223,16 @@ func (r turnCarrier) Send(p udp.Path, b []byte) {
 	r.server.FromMedia(p.Remote, netip.AddrPortFrom(p.Local, r.port), b)
 }
 
-// turnPorts are the ports at which clients reach the TURN server. secure is 0 without TLS.
+// turnPorts are the ports at which clients reach the TURN server. secure is 0 without TLS, and
+// https is 0 unless TURN shares that port.
 type turnPorts struct{ plain, secure, https uint16 }
 
 // turnURLs returns the URLs given to clients. Browsers reject self-signed certificates for TURN, so
 // turns: URLs are advertised only if the operator has configured a certificate.
-func turnURLs(cfg config.Config, tc turn.Config, p turnPorts) []string {
-	host := ""
-	if u, err := url.Parse(cfg.Server.URL); err == nil {
+func turnURLs(cfg config.Config, addr netip.Addr, p turnPorts) []string {
+	host := addr.String()
+	if u, err := url.Parse(cfg.Server.URL); err == nil && u.Hostname() != "" {
 		host = u.Hostname()
-	}
-	candidates := []netip.Addr{tc.Public4, tc.Public6}
-	if len(tc.Sockets) == 1 { // the only listening address
-		candidates = append(candidates, tc.Sockets[0].LocalAddr().Addr())
-	}
-	for _, a := range append(candidates, tc.Relay4, tc.Relay6) {
-		if host == "" && a.IsValid() {
-			host = a.String()
-		}
 	}
 	hostPort := func(port uint16) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 	out := []string{"turn:" + hostPort(p.plain) + "?transport=udp", "turn:" + hostPort(p.plain) + "?transport=tcp"}
@@ -248,7 +242,7 @@ func turnURLs(cfg config.Config, tc turn.Config, p turnPorts) []string {
 	if p.secure != 0 {
 		out = append(out, "turns:"+hostPort(p.secure)+"?transport=tcp")
 	}
-	if cfg.TURN.SharedPorts { // reachable by every client that can load the web client
+	if p.https != 0 { // reachable by every client that can load the web client
 		out = append(out, "turns:"+hostPort(p.https)+"?transport=tcp")
 	}
 	return out
@@ -275,7 +269,7 @@ func (r *turnServer) For(_ context.Context, p signaling.Principal) ([]wire.ICESe
 	if err != nil {
 		return nil, err
 	}
-	return []wire.ICEServer{{URLs: r.urls, Username: c.Username, Credential: c.Password}}, nil
+	return []wire.ICEServer{{URLs: r.network.info.Load().clientURLs, Username: c.Username, Credential: c.Password}}, nil
 }
 
 // close may be called more than once.
@@ -285,6 +279,7 @@ func (r *turnServer) close() (err error) {
 }
 
 func (r *turnServer) closeParts() error {
+	r.network.stop()
 	var errs []error
 	if r.server != nil {
 		errs = append(errs, r.server.Close())

@@ -3,23 +3,36 @@ package appliance
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
+	"io"
+	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
+	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/pion/dtls/v3"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/proxyproto"
 	"github.com/sotto-edge/sotto/turn"
 )
 
-// turnListeners are the sockets and listeners for TURN clients.
+// turnListeners are sockets and listeners for TURN clients.
 type turnListeners struct {
 	sockets   []turn.Socket
 	listeners []turn.Listener
 }
 
-func (d turnListeners) close() {
+func (d *turnListeners) add(more turnListeners) {
+	d.sockets, d.listeners = append(d.sockets, more.sockets...), append(d.listeners, more.listeners...)
+}
+
+func (d *turnListeners) close() {
 	for _, s := range d.sockets {
 		_ = s.Close()
 	}
@@ -28,73 +41,261 @@ func (d turnListeners) close() {
 	}
 }
 
-// listen opens the TURN ports. UDP and DTLS get one socket per address, so that a response leaves
-// from the address that received the request.
-func (r *turnServer) listen(local []netip.Prefix, cert *tlscert.Source) (turnListeners, error) {
-	plain, err := listenOnAll(r.cfg.Listen, local, r.openPlain)
-	if err != nil || r.cfg.TLSListen == "" {
-		return plain, err
+// listUDPAddresses returns the addresses of the plain UDP sockets.
+func (d *turnListeners) listUDPAddresses() (addrs []netip.AddrPort) {
+	for _, s := range d.sockets {
+		addrs = append(addrs, s.LocalAddr())
 	}
-	secure, err := listenOnAll(r.cfg.TLSListen, local, func(at netip.AddrPort, d *turnListeners) (uint16, error) { return r.openSecure(at, d, cert) })
-	if err != nil {
-		plain.close()
-		return turnListeners{}, err
+	return addrs
+}
+
+// listenKind is what a port serves.
+type listenKind int
+
+const (
+	listenPlain     listenKind = iota // UDP and TCP
+	listenSecure                      // DTLS and TLS
+	listenDiscovery                   // UDP
+)
+
+// listenTarget is one port on one address. UDP and DTLS need a socket per address, so that a
+// response leaves from the address that received the request.
+type listenTarget struct {
+	at   netip.AddrPort
+	kind listenKind
+}
+
+// lateListener is a target whose address appeared after startup.
+type lateListener struct {
+	attached io.Closer // nil: it could not be opened
+	lastSeen time.Time
+}
+
+// addressGrace is how long a late listener outlives its address, so that allocations survive a link
+// that flaps.
+const addressGrace = time.Minute
+
+// turnListenerSet opens the TURN ports, at startup and on addresses that appear later.
+type turnListenerSet struct {
+	cfg     config.TURN
+	log     *slog.Logger
+	cert    *tlscert.Source
+	sockets *upgrade.Sockets
+	engine  *engine
+	ports   turnPorts
+
+	initial      map[listenTarget]bool // stay open as long as the server
+	late         map[listenTarget]*lateListener
+	proxyRefused atomic.Uint64
+}
+
+// openMain opens turn.listen and turn.tls_listen, and records their ports.
+func (s *turnListenerSet) openMain(local []netip.Prefix) (all turnListeners, err error) {
+	s.initial, s.late = map[listenTarget]bool{}, map[listenTarget]*lateListener{}
+	for _, main := range []struct {
+		key, address string
+		kind         listenKind
+		port         *uint16
+	}{{"turn.listen", s.cfg.Listen, listenPlain, &s.ports.plain}, {"turn.tls_listen", s.cfg.TLSListen, listenSecure, &s.ports.secure}} {
+		if main.address == "" {
+			continue
+		}
+		addrs, port := expandListenAddress(main.address, local)
+		d, port, err := listenOnAll(addrs, port, func(at netip.AddrPort, d *turnListeners) (uint16, error) {
+			return s.open(listenTarget{at, main.kind}, d)
+		})
+		if err != nil {
+			all.close()
+			return turnListeners{}, fmt.Errorf("%s: %w", main.key, err)
+		}
+		all.add(d)
+		*main.port = port
+		for _, a := range addrs {
+			s.initial[listenTarget{netip.AddrPortFrom(a, port), main.kind}] = true
+		}
 	}
-	return turnListeners{sockets: plain.sockets, listeners: append(plain.listeners, secure.listeners...)}, nil
+	return all, nil
+}
+
+// openAdditional adds the other targets of startup to all. The caller closes all if it fails.
+func (s *turnListenerSet) openAdditional(all *turnListeners, local []netip.Prefix, discovery []turn.DiscoveryPair) error {
+	keys := map[listenKind]string{listenPlain: "turn.additional_listen", listenSecure: "turn.additional_tls_listen", listenDiscovery: "turn.nat_discovery_port"}
+	for _, target := range s.listTargets(local, discovery) {
+		if s.initial[target] {
+			continue
+		}
+		if _, err := s.open(target, all); err != nil {
+			return fmt.Errorf("%s: %w", keys[target.kind], err)
+		}
+		s.initial[target] = true
+	}
+	return nil
+}
+
+// listTargets returns what should be open, without duplicates.
+func (s *turnListenerSet) listTargets(local []netip.Prefix, discovery []turn.DiscoveryPair) (targets []listenTarget) {
+	seen := map[listenTarget]bool{}
+	add := func(kind listenKind, addr netip.Addr, port uint16) {
+		if t := (listenTarget{netip.AddrPortFrom(addr, port), kind}); !seen[t] {
+			seen[t], targets = true, append(targets, t)
+		}
+	}
+	expand := func(kind listenKind, chosenPort uint16, addresses ...string) {
+		for _, text := range addresses {
+			addrs, port := expandListenAddress(text, local)
+			if port == 0 {
+				port = chosenPort
+			}
+			for _, a := range addrs {
+				add(kind, a, port)
+			}
+		}
+	}
+	expand(listenPlain, s.ports.plain, append([]string{s.cfg.Listen}, s.cfg.AdditionalListen...)...)
+	if s.cfg.TLSListen != "" {
+		expand(listenSecure, s.ports.secure, s.cfg.TLSListen)
+	}
+	expand(listenSecure, 0, s.cfg.AdditionalTLSListen...)
+	for _, pair := range discovery {
+		for _, a := range []netip.Addr{pair.Primary.Addr(), pair.Alternate.Addr()} {
+			if !seen[listenTarget{netip.AddrPortFrom(a, pair.Alternate.Port()), listenPlain}] {
+				add(listenDiscovery, a, pair.Alternate.Port())
+			}
+		}
+	}
+	return targets
+}
+
+// findDiscoveryPairs returns, for each family, two addresses that have the port of turn.listen and
+// the same scope: public if possible, otherwise private, otherwise loopback.
+func (s *turnListenerSet) findDiscoveryPairs(local []netip.Prefix) (pairs []turn.DiscoveryPair) {
+	if s.cfg.NATDiscoveryPort == 0 {
+		return nil
+	}
+	targets := s.listTargets(local, nil)
+	isPublic := func(a netip.Addr) bool { return !a.IsPrivate() && !a.IsLoopback() }
+	for _, ipv6 := range []bool{false, true} {
+		for _, inScope := range []func(netip.Addr) bool{isPublic, netip.Addr.IsPrivate, netip.Addr.IsLoopback} {
+			found := slices.DeleteFunc(slices.Clone(targets), func(t listenTarget) bool {
+				return t.kind != listenPlain || t.at.Port() != s.ports.plain || t.at.Addr().Is6() != ipv6 || !inScope(t.at.Addr())
+			})
+			if len(found) >= 2 {
+				pairs = append(pairs, turn.DiscoveryPair{Primary: found[0].at, Alternate: netip.AddrPortFrom(found[1].at.Addr(), uint16(s.cfg.NATDiscoveryPort))})
+				break
+			}
+		}
+	}
+	return pairs
+}
+
+// update opens the targets that have appeared, and closes late ones that have been gone for long.
+func (s *turnListenerSet) update(server *turn.Server, local []netip.Prefix, discovery []turn.DiscoveryPair, now time.Time) {
+	for _, target := range s.listTargets(local, discovery) {
+		if s.initial[target] {
+			continue
+		}
+		l, retry := s.late[target]
+		if !retry {
+			l = &lateListener{}
+			s.late[target] = l
+		}
+		if l.lastSeen = now; l.attached != nil {
+			continue
+		}
+		var err error
+		if l.attached, err = s.attach(server, target); err == nil {
+			s.log.Info("TURN listens on a new address", "address", target.at)
+		} else if !retry {
+			s.log.Warn("TURN cannot listen on a new address; retrying", "address", target.at, "err", err)
+		}
+	}
+	for target, l := range s.late {
+		if now.Sub(l.lastSeen) <= addressGrace {
+			continue
+		}
+		delete(s.late, target)
+		if l.attached != nil {
+			s.log.Info("TURN no longer listens on a removed address", "address", target.at, "err", l.attached.Close())
+		}
+		if filter := s.engine.filter; filter != nil && target.kind != listenSecure {
+			_ = filter.Unwatch(target.at) // a stale entry only filters an address that is gone
+		}
+	}
+}
+
+func (s *turnListenerSet) attach(server *turn.Server, target listenTarget) (io.Closer, error) {
+	var d turnListeners
+	if _, err := s.open(target, &d); err != nil {
+		d.close()
+		return nil, err
+	}
+	if e := s.engine; e.filter != nil && len(d.sockets) > 0 {
+		mediaPort := uint16(0)
+		if e.media != nil && !e.media.disabled.Load() {
+			mediaPort = e.media.port.Port()
+		}
+		if err := e.filter.Watch(d.listUDPAddresses(), mediaPort); err != nil {
+			s.log.Warn("TURN packet filter unavailable on a new address", "address", target.at, "err", err)
+		}
+	}
+	return server.Attach(d.sockets, d.listeners)
 }
 
 // maxPortAttempts is how many ephemeral ports are tried.
 const maxPortAttempts = 32
 
-// listenOnAll opens the same port on every address that a configured listen address stands for.
-// For port 0 the system picks one for the first socket; if that port is in use for another protocol
-// or address, listenOnAll starts over.
-func listenOnAll(text string, local []netip.Prefix, open func(netip.AddrPort, *turnListeners) (uint16, error)) (turnListeners, error) {
-	at, err := expandListenAddress(text, local)
-	if err != nil {
-		return turnListeners{}, err
+// listenOnAll opens the same port on every address, and returns it. For port 0 the system picks one
+// for the first socket; if that port is in use for another protocol or address, listenOnAll starts
+// over.
+func listenOnAll(addrs []netip.Addr, wanted uint16, open func(netip.AddrPort, *turnListeners) (uint16, error)) (turnListeners, uint16, error) {
+	if len(addrs) == 0 && wanted == 0 {
+		return turnListeners{}, 0, errors.New("port 0 needs an address that is usable at startup")
 	}
 	for try := 1; ; try++ {
 		var d turnListeners
-		port := at[0].Port()
-		for i := 0; i < len(at) && err == nil; i++ {
-			port, err = open(netip.AddrPortFrom(at[i].Addr(), port), &d)
+		var err error
+		port := wanted
+		for i := 0; i < len(addrs) && err == nil; i++ {
+			port, err = open(netip.AddrPortFrom(addrs[i], port), &d)
 		}
 		if err == nil {
-			return d, nil
+			return d, port, nil
 		}
 		d.close()
-		if at[0].Port() != 0 || try == maxPortAttempts || !errors.Is(err, syscall.EADDRINUSE) {
-			return turnListeners{}, err
+		if wanted != 0 || try == maxPortAttempts || !errors.Is(err, syscall.EADDRINUSE) {
+			return turnListeners{}, 0, err
 		}
-		err = nil
 	}
 }
 
-// openPlain opens a port for UDP and TCP.
-func (r *turnServer) openPlain(at netip.AddrPort, d *turnListeners) (uint16, error) {
-	s, err := r.listenUDP(at)
+// open adds the sockets and listeners of a target to d, even if it fails, and returns the port.
+func (s *turnListenerSet) open(target listenTarget, d *turnListeners) (uint16, error) {
+	if target.kind == listenSecure {
+		return s.openSecure(target.at, d)
+	}
+	socket, err := s.listenUDP(target.at)
 	if err != nil {
 		return 0, err
 	}
-	d.sockets = append(d.sockets, s)
-	l, err := r.sockets.Listen("", s.LocalAddr().String())
-	if err != nil {
-		return 0, err
+	d.sockets = append(d.sockets, socket)
+	if target.kind == listenPlain {
+		l, err := s.listenTCP(socket.LocalAddr())
+		if err != nil {
+			return 0, err
+		}
+		d.listeners = append(d.listeners, turn.Listener{Listener: l, Transport: turn.TCP})
 	}
-	d.listeners = append(d.listeners, turn.Listener{Listener: l, Transport: turn.TCP})
-	return s.LocalAddr().Port(), nil
+	return socket.LocalAddr().Port(), nil
 }
 
-// openSecure opens a port for TLS and DTLS.
-func (r *turnServer) openSecure(at netip.AddrPort, d *turnListeners, cert *tlscert.Source) (uint16, error) {
-	l, err := r.sockets.Listen("", at.String())
+func (s *turnListenerSet) openSecure(at netip.AddrPort, d *turnListeners) (uint16, error) {
+	l, err := s.listenTCP(at)
 	if err != nil {
 		return 0, err
 	}
-	d.listeners = append(d.listeners, turn.Listener{Listener: tls.NewListener(l, cert.TLSConfig()), Transport: turn.TLS})
+	d.listeners = append(d.listeners, turn.Listener{Listener: tls.NewListener(l, s.cert.TLSConfig()), Transport: turn.TLS})
 	on := l.Addr().(*net.TCPAddr)
-	certificate := cert.TLSConfig().GetCertificate
+	certificate := s.cert.TLSConfig().GetCertificate
 	u, err := dtls.ListenWithOptions("udp", &net.UDPAddr{IP: on.IP, Port: on.Port, Zone: on.Zone}, dtls.WithGetCertificate(
 		func(*dtls.ClientHelloInfo) (*tls.Certificate, error) { return certificate(nil) },
 	))
@@ -105,10 +306,23 @@ func (r *turnServer) openSecure(at netip.AddrPort, d *turnListeners, cert *tlsce
 	return uint16(on.Port), nil
 }
 
+// listenTCP opens a TCP port that reads the PROXY protocol header of trusted proxies.
+func (s *turnListenerSet) listenTCP(at netip.AddrPort) (net.Listener, error) {
+	l, err := s.sockets.Listen("", at.String())
+	if err != nil {
+		return nil, err
+	}
+	return proxyproto.NewListener(l, parsePrefixes(s.cfg.TrustedProxies), func(proxy net.Addr, err error) {
+		if s.proxyRefused.Add(1) == 1 {
+			s.log.Warn("TURN refused a connection from turn.trusted_proxies; further ones are only counted", "proxy", proxy, "err", err)
+		}
+	}), nil
+}
+
 // listenUDP opens a UDP port, which the batch engine reads if there is one.
-func (r *turnServer) listenUDP(at netip.AddrPort) (turn.Socket, error) {
-	if r.engine.Batch == nil {
+func (s *turnListenerSet) listenUDP(at netip.AddrPort) (turn.Socket, error) {
+	if s.engine.Batch == nil {
 		return turn.Listen(at)
 	}
-	return r.engine.Batch.Listen(at)
+	return s.engine.Batch.Listen(at)
 }

@@ -1,0 +1,163 @@
+package appliance
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/turn"
+	"github.com/sotto-edge/sotto/turn/policy"
+)
+
+// addressPollInterval is how often the machine's addresses are listed.
+const addressPollInterval = 2 * time.Second
+
+// relayInfo is what clients and other nodes need to know about a TURN server.
+type relayInfo struct {
+	URLs                []string     // by address, because in a cluster the host name may lead to any node
+	Addresses           []netip.Addr // of allocations, as clients know them
+	FirstPort, LastPort uint16
+	BehindNAT           bool
+
+	clientURLs []string
+}
+
+// turnNetwork keeps a TURN server in step with the machine's local and public addresses.
+type turnNetwork struct {
+	cfg       config.Config
+	log       *slog.Logger
+	public    *publicHosts
+	node      *sfu.Node // nil: there is no media port
+	policies  []*policy.Peers
+	listeners *turnListenerSet
+
+	applied turn.Addresses
+	info    atomic.Pointer[relayInfo]
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// chooseAddresses returns the addresses for new allocations.
+func (n *turnNetwork) chooseAddresses(local []netip.Prefix) (a turn.Addresses) {
+	pickAddresses(&a.Relay4, &a.Relay6, parseAddrs(n.cfg.TURN.RelayAddresses), local)
+	pickAddresses(&a.Public4, &a.Public6, n.public.list(), nil)
+	a.Discovery = slices.DeleteFunc(n.listeners.findDiscoveryPairs(local), func(p turn.DiscoveryPair) bool {
+		public := a.Public4
+		if p.Primary.Addr().Is6() {
+			public = a.Public6
+		}
+		return public.IsValid() && !hasAddress(local, public) // responses would name addresses behind the NAT
+	})
+	return a
+}
+
+// updatePolicies tells the peer policies which addresses are the machine's own.
+func (n *turnNetwork) updatePolicies(local []netip.Prefix) {
+	var media []netip.AddrPort
+	if n.node != nil {
+		media = listMediaAddresses(n.node)
+	}
+	for _, p := range n.policies {
+		p.Know(local, media)
+	}
+}
+
+// listMediaAddresses returns the UDP addresses at which clients reach the media port.
+func listMediaAddresses(node *sfu.Node) (addrs []netip.AddrPort) {
+	for _, c := range node.Candidates() {
+		if !c.TCP {
+			addrs = append(addrs, c.Addr)
+		}
+	}
+	return addrs
+}
+
+// start applies the addresses of startup, and then follows changes until stop.
+func (n *turnNetwork) start(server *turn.Server, local []netip.Prefix) {
+	n.apply(server, n.chooseAddresses(local), local)
+	var ctx context.Context
+	ctx, n.cancel = context.WithCancel(context.Background())
+	n.running.Go(func() {
+		for {
+			select {
+			case <-time.After(addressPollInterval):
+				n.refresh(server)
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+}
+
+func (n *turnNetwork) stop() {
+	if n.cancel != nil {
+		n.cancel()
+		n.running.Wait()
+	}
+}
+
+func (n *turnNetwork) refresh(server *turn.Server) {
+	local, err := localPrefixes()
+	if err != nil {
+		n.log.Debug("TURN keeps its addresses", "err", err)
+		return
+	}
+	n.updatePolicies(local)
+	a := n.chooseAddresses(local)
+	if !reflect.DeepEqual(a, n.applied) {
+		n.apply(server, a, local)
+		n.log.Info("TURN addresses changed", "urls", n.info.Load().clientURLs, "from4", a.Relay4, "from6", a.Relay6)
+	}
+	n.listeners.update(server, local, a.Discovery, time.Now())
+}
+
+func (n *turnNetwork) apply(server *turn.Server, a turn.Addresses, local []netip.Prefix) {
+	server.SetAddresses(a)
+	n.applied = a
+	cfg, ports := n.cfg.TURN, n.listeners.ports
+	host := chooseURLHost(cfg.Listen, a)
+	info := &relayInfo{
+		URLs: turnURLs(config.Config{}, host, turnPorts{plain: ports.plain}), clientURLs: turnURLs(n.cfg, host, ports),
+		FirstPort: uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),
+	}
+	for _, family := range [][2]netip.Addr{{a.Relay4, a.Public4}, {a.Relay6, a.Public6}} {
+		switch bind, public := family[0], family[1]; {
+		case !bind.IsValid():
+		case public.IsValid():
+			info.Addresses, info.BehindNAT = append(info.Addresses, public), info.BehindNAT || !hasAddress(local, public)
+		default:
+			info.Addresses = append(info.Addresses, bind)
+		}
+	}
+	n.info.Store(info)
+
+	if !a.Relay4.IsValid() && cfg.DefaultAddressFamily == config.FamilyIPv4 {
+		n.log.Warn(`TURN has no IPv4 address to relay from, so browsers get error 440; on an IPv6-only host, set turn.default_address_family = "ipv6"`)
+	}
+	if cfg.NATDiscoveryPort != 0 && len(a.Discovery) == 0 {
+		n.log.Warn("turn.nat_discovery_port has no effect: TURN does not listen on two addresses of one family that are not behind a NAT")
+	}
+}
+
+// chooseURLHost returns the address at which clients reach the server if it has no host name.
+func chooseURLHost(listen string, a turn.Addresses) netip.Addr {
+	explicit, _ := parseListenAddress(listen)
+	for _, addr := range []netip.Addr{a.Public4, a.Public6, explicit, a.Relay4} {
+		if addr.IsValid() {
+			return addr
+		}
+	}
+	return a.Relay6
+}
+
+// chooseDefaultFamily converts turn.default_address_family.
+func chooseDefaultFamily(name string) turn.Family {
+	return map[string]turn.Family{config.FamilyIPv6: turn.FamilyIPv6, config.FamilyClient: turn.FamilyClient}[name]
+}
