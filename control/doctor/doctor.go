@@ -139,6 +139,7 @@ func Examine(cfg Config) []Line {
 	add("open files", openFiles(cfg))
 	add("media steering", steering(cfg.Steering))
 	add("turn engine", turnEngine(cfg.Engine))
+	add("turn firewall", describeFirewallBypass(cfg.Engine))
 	for _, s := range cfg.Services {
 		add(s.Name, service(s))
 	}
@@ -417,6 +418,14 @@ func turnEngine(e *Engine) Line {
 		return Line{Status: OK, Found: fmt.Sprintf("%s on %s; not on all interfaces: %s", e.Name, strings.Join(e.Interfaces, ", "), e.Why)}
 	}
 	return Line{Status: OK, Found: fmt.Sprintf("%s on %s", e.Name, strings.Join(e.Interfaces, ", "))}
+}
+
+// describeFirewallBypass returns a line if TURN relays in the kernel, before netfilter.
+func describeFirewallBypass(e *Engine) Line {
+	if e == nil || len(e.Interfaces) == 0 {
+		return Line{}
+	}
+	return Line{Status: OK, Found: "packets relayed in the kernel bypass the host's firewall; restrict peers with turn.deny_peers, or set turn.engine to batch"}
 }
 
 // service says how a process beside the appliance is. Meetings go on without it, which is why it is a warning.

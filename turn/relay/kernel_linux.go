@@ -14,7 +14,8 @@ import (
 	"github.com/sotto-edge/sotto/bpf"
 )
 
-// Kernel relays in the kernel, where packets come in from the device. Netfilter does not see what it relays.
+// Kernel relays in the kernel, where packets come in from the device. Netfilter does not see what it relays, so it refuses
+// flows that the host's NAT translates.
 //
 // It attaches itself to the interfaces that flows' ways lead through, and follows the routing table: a flow whose way is lost goes
 // back to the server until there is one again.
@@ -30,6 +31,8 @@ type Kernel struct {
 	kernel     *bpf.Relay
 	routes     *routes
 	neighbours *neighbours // nil: not by XDP
+	conntrack  conntrack
+	fallback   Engine // may be nil
 	flows      map[Flow]*placed
 	free       []uint32 // slots given back
 	next       uint32   // slot never used
@@ -42,6 +45,8 @@ type placed struct {
 	slot     uint32 // first of two: up, down
 	stranded bool   // its way is lost
 	hops     [2]hop // that it is handed to
+
+	unverified bool // not yet in the eBPF map; see SetFallback
 }
 
 // NewTCX loads the kernel's part for as many flows. It fails where eBPF is not to be had, with the reason.
@@ -65,6 +70,7 @@ func (e *Kernel) open(early bool) (err error) {
 	if e.routes, err = newRoutes(); err != nil {
 		return err
 	}
+	e.conntrack = openConntrack()
 	if !early {
 		return e.watch(changes, e.moved)
 	}
@@ -107,6 +113,11 @@ func (e *Kernel) Add(f Flow) error {
 	if _, there := e.flows[f]; there {
 		return nil
 	}
+	nat := e.checkNAT(f)
+	if errors.Is(nat, errTranslated) {
+		e.stats.Translated++
+		return fmt.Errorf("%w: %w", ErrUnsupported, nat)
+	}
 	slot, ok := e.take()
 	if !ok {
 		return fmt.Errorf("%w: %d flows in use", ErrFull, len(e.flows))
@@ -115,7 +126,7 @@ func (e *Kernel) Add(f Flow) error {
 		e.free = append(e.free, slot)
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
-	p := &placed{slot: slot}
+	p := &placed{slot: slot, unverified: nat != nil}
 	if err := e.place(f, p); err != nil {
 		e.free = append(e.free, slot)
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
@@ -149,6 +160,9 @@ func (e *Kernel) Count(f Flow) (up, down Counters, ok bool) {
 	f = f.unmapped()
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if p := e.flows[f]; p != nil && p.unverified && !e.closed {
+		e.verify(f, p)
+	}
 	p, there := e.flows[f]
 	if !there || e.closed {
 		return Counters{}, Counters{}, false
@@ -165,6 +179,9 @@ func (e *Kernel) Engine() string {
 	}
 	return "tcx"
 }
+
+// EngineOf returns the same as Engine.
+func (e *Kernel) EngineOf(Flow) string { return e.Engine() }
 
 // Verdicts returns the names of what can become of a packet in the kernel.
 func Verdicts() []string { return bpf.VerdictNames() }
@@ -225,7 +242,7 @@ func (e *Kernel) Reconcile(live []Flow) {
 		if !alive[f] {
 			e.remove(f)
 			e.stats.Strays++
-		} else if !p.stranded {
+		} else if !p.stranded && !p.unverified {
 			up, down := keys(f)
 			keep[up], keep[down] = true, true
 		}
@@ -277,7 +294,7 @@ func (e *Kernel) Close() error {
 
 // release lets go of what there is; who follows changes then ends.
 func (e *Kernel) release() error {
-	var errs []error
+	errs := []error{e.conntrack.close()}
 	for _, w := range e.watches {
 		errs = append(errs, w.close())
 	}
@@ -370,6 +387,9 @@ func (e *Kernel) place(f Flow, p *placed) error {
 	toClient, err := e.way(f.Server.Addr(), f.Client.Addr())
 	if err != nil {
 		return err
+	}
+	if p.unverified {
+		return nil
 	}
 	p.hops = [2]hop{{toPeer.Interface, toPeer.Hop}, {toClient.Interface, toClient.Hop}}
 	toPeer.Source, toPeer.Dest, toPeer.Slot = f.Relayed, f.Peer, p.slot

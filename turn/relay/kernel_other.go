@@ -23,6 +23,12 @@ func (*Kernel) Count(Flow) (up, down Counters, ok bool) { return Counters{}, Cou
 // Engine returns its name.
 func (*Kernel) Engine() string { return "none" }
 
+// EngineOf returns the same as Engine.
+func (e *Kernel) EngineOf(Flow) string { return e.Engine() }
+
+// SetFallback does nothing.
+func (*Kernel) SetFallback(Engine) {}
+
 // Attach sees no interface.
 func (*Kernel) Attach(int) error { return ErrUnsupported }
 

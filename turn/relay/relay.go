@@ -64,6 +64,7 @@ type Stats struct {
 	Returns    uint64 `metric:"returns_total" help:"Flows moved back to the eBPF relay after their route or interface returned."`
 	Strays     uint64 `metric:"strays_total" help:"Entries removed from the eBPF maps because they belonged to no allocation."`
 	Gaps       uint64 `metric:"gaps_total" help:"Missing entries restored to the eBPF maps."`
+	Translated uint64 `metric:"translated_total" help:"Flows left to user space because the host's NAT translates their addresses or ports."`
 }
 
 // unmapped is the flow with IPv4 addresses in their short form.

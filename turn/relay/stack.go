@@ -62,3 +62,9 @@ func (s *Stack) Reconcile(live []Flow) {
 
 // Close closes both.
 func (s *Stack) Close() error { return errors.Join(s.upper.Close(), s.lower.Close()) }
+
+// EngineOf returns the same as Engine.
+func (e *Batch) EngineOf(Flow) string { return e.Engine() }
+
+// Reconcile does nothing, because the batch engine keeps no state outside the process.
+func (*Batch) Reconcile([]Flow) {}

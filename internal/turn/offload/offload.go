@@ -25,9 +25,19 @@ type Config struct {
 	Addresses []netip.Addr
 }
 
+// Engine has every method that the TURN server calls, including those that are optional in
+// turn.Offloader, so that an engine or wrapper without them does not compile.
+type Engine interface {
+	relay.Engine
+	// Reconcile repairs the engine's state and follows changes of the path MTU.
+	Reconcile(live []relay.Flow)
+	// EngineOf names the engine that relays a flow.
+	EngineOf(relay.Flow) string
+}
+
 // Selection is the result of Select. Closing Engine closes Kernel and Batch.
 type Selection struct {
-	Engine     relay.Engine  // nil: no engine is available
+	Engine     Engine        // nil: no engine is available
 	Kernel     *relay.Kernel // nil: nothing is relayed in the kernel
 	Batch      *relay.Batch  // nil: the server reads its sockets itself
 	Interfaces []string      // interfaces that Kernel is attached to
@@ -57,6 +67,7 @@ func Select(cfg Config) (Selection, error) {
 	}
 	switch {
 	case s.Kernel != nil && s.Batch != nil:
+		s.Kernel.SetFallback(s.Batch)
 		s.Engine = relay.NewStack(s.Kernel, s.Batch)
 	case s.Kernel != nil:
 		s.Engine = s.Kernel
