@@ -127,6 +127,10 @@ type step struct {
 
 // hand gives what is no request to the library, and returns what is to be read from the client's own socket.
 func (s *Server) hand(b []byte, a *allocation, from source, whole bool) []byte {
+	if len(b) >= largeFrame {
+		a.sendLarge(b, whole)
+		return nil
+	}
 	if a.inner == from.key {
 		if whole {
 			a.rel.whole.Store(true)

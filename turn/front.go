@@ -181,11 +181,20 @@ func (s *Server) asIndication(b []byte, k key) []byte {
 func (s *Server) challenge(m *stun.Message, code int, of *realm) []byte {
 	a := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx).bareError(code)
 	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(of.nonces.New(time.Now())))
-	return a.add(attrPasswordAlgorithms, algorithms)
+	return a.add(attrPasswordAlgorithms, of.listAlgorithms())
 }
 
 // algorithms is the value of PASSWORD-ALGORITHMS, the better one first (RFC 8489 §14.11).
 var algorithms = []byte{0, byte(auth.SHA256), 0, 0, 0, byte(auth.MD5), 0, 0}
+
+// listAlgorithms returns the realm's PASSWORD-ALGORITHMS. The challenge precedes the user name, so one
+// user with only an MD5 key limits the whole realm to MD5.
+func (r *realm) listAlgorithms() []byte {
+	if r.Auth.RequiresMD5() {
+		return algorithms[4:]
+	}
+	return algorithms
+}
 
 // authenticate finds out whose a request is (RFC 8489 §9.2.4), or what is to be answered.
 func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *allocation) (*request, []byte) {
@@ -203,7 +212,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	user, named := m.Username()
 	hash, hashed := m.Attr(attrUserHash)
 	nonce, hasNonce := m.Attr(stun.AttrNonce)
-	algorithm, agreed := passwordAlgorithm(m)
+	algorithm, agreed := passwordAlgorithm(m, of.listAlgorithms())
 	if !named && !hashed || !hasRealm || !hasNonce || !agreed {
 		s.counters.badCredentials.Add(1)
 		return nil, plain.bareError(codeBadRequest)
@@ -239,13 +248,13 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 }
 
 // passwordAlgorithm reads how the client makes its key, and whether it has seen what the server offers (RFC 8489 §9.2.4).
-func passwordAlgorithm(m *stun.Message) (auth.Algorithm, bool) {
+func passwordAlgorithm(m *stun.Message, offered []byte) (auth.Algorithm, bool) {
 	one, chosen := m.Attr(attrPasswordAlgorithm)
 	all, seen := m.Attr(attrPasswordAlgorithms)
 	if !chosen && !seen {
 		return auth.MD5, true
 	}
-	if !chosen || !seen || !slices.Equal(all, algorithms) || len(one) != 4 || binary.BigEndian.Uint16(one[2:]) != 0 {
+	if !chosen || !seen || !slices.Equal(all, offered) || len(one) != 4 || binary.BigEndian.Uint16(one[2:]) != 0 {
 		return 0, false
 	}
 	a := auth.Algorithm(binary.BigEndian.Uint16(one))

@@ -213,7 +213,8 @@ func (r *relayed) release() {
 type peers struct {
 	net.PacketConn
 	*relayed
-	known atomic.Pointer[reached] // the last peer
+	known  atomic.Pointer[reached] // the last peer
+	buffer []byte                  // of readFitting
 }
 
 // reached is the route to a peer under one topology.
@@ -292,7 +293,7 @@ const patience = 16
 // ReadFrom waits for a packet of a permitted peer.
 func (p *peers) ReadFrom(b []byte) (int, net.Addr, error) {
 	for failed := 0; ; {
-		n, from, err := p.PacketConn.ReadFrom(b)
+		n, from, err := p.readFitting(b)
 		if err != nil {
 			if errors.Is(err, net.ErrClosed) {
 				return 0, nil, err

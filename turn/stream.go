@@ -208,12 +208,19 @@ func (st *stream) next() ([]byte, error) {
 
 var errFrame = errors.New("turn: invalid STUN or ChannelData frame")
 
+// maxDTLSDatagram is the most that pion/dtls receives. Reading a record into less is an error.
+const maxDTLSDatagram = 8192
+
 // more reads what has come. A client without an allocation has to get one before long.
 func (st *stream) more() error {
-	var chunk [4096]byte
+	size := 4096
+	if st.packet {
+		size = maxDTLSDatagram
+	}
+	chunk := make([]byte, size)
 	for {
 		_ = st.Conn.SetReadDeadline(st.idle.Add(idleLimit)) // fails on what is closed, as Read will
-		n, err := st.Conn.Read(chunk[:])
+		n, err := st.Conn.Read(chunk)
 		if n > 0 {
 			st.buf = append(st.buf, chunk[:n]...)
 			return nil

@@ -137,6 +137,8 @@ type Config struct {
 	Public4, Public6 netip.Addr
 	// DefaultFamily is for clients that request no address family.
 	DefaultFamily Family
+	// DisableTCPRelay refuses TCP allocations (RFC 6062) with 442.
+	DisableTCPRelay bool
 	// FirstPort and LastPort bound the ports of relayed addresses [49152, 65535] (RFC 8656 §7.2).
 	FirstPort, LastPort uint16
 	// Alternates are servers that clients are sent to when there is no room for another allocation (RFC 8489 §10).

@@ -11,13 +11,16 @@ package auth
 
 import (
 	"crypto/hmac"
+	"crypto/md5"
 	"crypto/sha1"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/text/secure/precis"
@@ -47,7 +50,8 @@ func NewSecret(text string) Secret { return Secret{text: &text} }
 // IsZero says whether it is no secret, or an empty one.
 func (s Secret) IsZero() bool { return s.text == nil || *s.text == "" }
 
-// User is a user of the configuration.
+// User is a static user. A password of "0x" and 32 hexadecimal digits is also accepted as the user's
+// MD5 key (RFC 8489 §9.2.2), which is how coturn's turnadmin -k prints it.
 type User struct {
 	Name     string
 	Password Secret
@@ -59,9 +63,9 @@ type Config struct {
 	Realm string
 	// Users have their password in the configuration.
 	Users []User
-	// Secrets are shared with whoever hands out time-limited credentials: the user name is "<expiry>:<user>", the password the
-	// base64 of its HMAC-SHA1, as for coturn's use-auth-secret. The first one makes credentials, all are believed: during a change
-	// there are two.
+	// Secrets are shared with the issuers of time-limited credentials, as with coturn's use-auth-secret:
+	// the user name is "<expiry>:<user>" or "<user>:<expiry>", and the password is the base64 of its
+	// HMAC-SHA1. The first secret signs issued credentials; all are accepted.
 	Secrets []Secret
 	// Tokens makes the sign-in tokens of the appliance; nil: none are believed. See Halves.
 	Tokens *token.Signer
@@ -69,10 +73,14 @@ type Config struct {
 	Audiences []token.Audience
 }
 
-// Authority knows the credentials. It is immutable and may be used by many goroutines.
-type Authority struct {
+// Authority holds the credentials of a realm. It is safe for concurrent use.
+type Authority struct{ current *atomic.Pointer[credentialSet] }
+
+// credentialSet is immutable.
+type credentialSet struct {
 	cfg    Config
 	users  map[string]Secret
+	keys   map[string]Key // of hashed users
 	hashes map[[sha256.Size]byte]string
 }
 
@@ -82,7 +90,7 @@ func New(cfg Config) (*Authority, error) {
 	if cfg.Realm == "" || len(cfg.Realm) > 127 || strings.ContainsAny(cfg.Realm, "\"\\") {
 		return nil, errors.New("auth: the realm must be 1 to 127 bytes without quotes")
 	}
-	a := &Authority{cfg: cfg, users: make(map[string]Secret), hashes: make(map[[sha256.Size]byte]string)}
+	a := &credentialSet{cfg: cfg, users: make(map[string]Secret), keys: make(map[string]Key), hashes: make(map[[sha256.Size]byte]string)}
 	for _, u := range cfg.Users {
 		u.Name = prepared(u.Name)
 		if u.Name == "" || len(u.Name) > MaxUsername || strings.Contains(u.Name, ":") {
@@ -95,6 +103,9 @@ func New(cfg Config) (*Authority, error) {
 			return nil, fmt.Errorf("auth: user %q is defined twice", u.Name)
 		}
 		a.users[u.Name] = NewSecret(prepared(*u.Password.text))
+		if key, ok := parseHashedPassword(*u.Password.text); ok {
+			a.keys[u.Name] = key
+		}
 		a.hashes[UserHash(u.Name, cfg.Realm)] = u.Name
 	}
 	for _, s := range cfg.Secrets {
@@ -102,7 +113,31 @@ func New(cfg Config) (*Authority, error) {
 			return nil, errors.New("auth: a shared secret must not be empty")
 		}
 	}
-	return a, nil
+	out := &Authority{current: new(atomic.Pointer[credentialSet])}
+	out.current.Store(a)
+	return out, nil
+}
+
+// Replace switches to the credentials of next, which must have the same realm.
+func (a *Authority) Replace(next *Authority) error {
+	if next.Realm() != a.Realm() {
+		return fmt.Errorf("auth: replace credentials: realm %q is not %q", next.Realm(), a.Realm())
+	}
+	a.current.Store(next.current.Load())
+	return nil
+}
+
+// RequiresMD5 reports whether some user has only an MD5 key, so that clients must not be offered
+// another password algorithm.
+func (a *Authority) RequiresMD5() bool { return len(a.current.Load().keys) > 0 }
+
+func parseHashedPassword(password string) (Key, bool) {
+	digits, prefixed := strings.CutPrefix(password, "0x")
+	b, err := hex.DecodeString(digits)
+	if !prefixed || err != nil || len(b) != md5.Size {
+		return Key{}, false
+	}
+	return Key{secret: &secret{b}}, true
 }
 
 // prepared is a text as clients have it in keys and on the wire (RFC 8489 §9.2.2): however it was typed, it has one form. What the
@@ -116,11 +151,12 @@ func prepared(text string) string {
 }
 
 // Realm returns the realm.
-func (a *Authority) Realm() string { return a.cfg.Realm }
+func (a *Authority) Realm() string { return a.current.Load().cfg.Realm }
 
 // Anonymous says whether every user can be told by the hash of the name alone.
 func (a *Authority) Anonymous() bool {
-	return len(a.users) > 0 && len(a.cfg.Secrets) == 0 && a.cfg.Tokens == nil
+	set := a.current.Load()
+	return len(set.users) > 0 && len(set.cfg.Secrets) == 0 && set.cfg.Tokens == nil
 }
 
 // Candidate is one credential that a user name may stand for.
@@ -135,7 +171,14 @@ type Candidate struct {
 // says. Of somebody who holds an allocation already the expiry is not looked at: a meeting may outlast the credentials it began
 // with, and clients never get new ones.
 func (a *Authority) Candidates(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
+	return a.current.Load().appendCandidates(dst, username, alg, now, holds)
+}
+
+func (a *credentialSet) appendCandidates(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
 	if password, ok := a.users[username]; ok {
+		if key, hashed := a.keys[username]; hashed && alg == MD5 {
+			dst = append(dst, Candidate{username, key})
+		}
 		return append(dst, Candidate{username, NewKey(username, a.cfg.Realm, *password.text, alg)}), nil
 	}
 	if len(username) == 0 || len(username) > MaxUsername {
@@ -144,7 +187,7 @@ func (a *Authority) Candidates(dst []Candidate, username string, alg Algorithm, 
 	if strings.HasPrefix(username, tokenPrefix) && a.cfg.Tokens != nil {
 		return a.token(dst, username, alg, now, holds)
 	}
-	text, user, _ := strings.Cut(username, ":")
+	text, user := splitTimeLimited(username)
 	expires, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || expires <= 0 || len(a.cfg.Secrets) == 0 {
 		return dst, ErrUnknown
@@ -161,6 +204,16 @@ func (a *Authority) Candidates(dst []Candidate, username string, alg Algorithm, 
 	return dst, nil
 }
 
+// splitTimeLimited splits a time-limited user name in either order. A leading number is always the
+// expiry: otherwise expired credentials of a user with a numeric name would become valid again.
+func splitTimeLimited(username string) (expiry, user string) {
+	expiry, user, _ = strings.Cut(username, ":")
+	if last := strings.LastIndexByte(username, ':'); last >= 0 && strings.Trim(expiry, "+-0123456789") != "" {
+		return username[last+1:], username[:last]
+	}
+	return expiry, user
+}
+
 // password is that of a time-limited user name.
 func (s Secret) password(username string) string {
 	mac := hmac.New(sha1.New, []byte(*s.text))
@@ -172,7 +225,7 @@ func (s Secret) password(username string) string {
 const tokenPrefix = "st1."
 
 // token finds the credentials that a sign-in token is.
-func (a *Authority) token(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
+func (a *credentialSet) token(dst []Candidate, username string, alg Algorithm, now time.Time, holds bool) ([]Candidate, error) {
 	whole, password := a.cfg.Tokens.Complete(username)
 	err := ErrUnknown
 	for _, audience := range a.cfg.Audiences {
@@ -208,7 +261,7 @@ func UserHash(username, realm string) [sha256.Size]byte {
 
 // ByHash returns the user of the configuration whose hash it is.
 func (a *Authority) ByHash(hash [sha256.Size]byte) (string, bool) {
-	name, ok := a.hashes[hash]
+	name, ok := a.current.Load().hashes[hash]
 	return name, ok
 }
 
@@ -221,12 +274,13 @@ type Credentials struct {
 
 // Issue makes time-limited credentials for a user, good until expires. It fails without a shared secret.
 func (a *Authority) Issue(user string, expires time.Time) (Credentials, error) {
-	if len(a.cfg.Secrets) == 0 {
+	secrets := a.current.Load().cfg.Secrets
+	if len(secrets) == 0 {
 		return Credentials{}, errors.New("auth: issue credentials: no shared secret is configured")
 	}
 	name := strconv.FormatInt(expires.Unix(), 10) + ":" + user
 	if user == "" || len(name) > MaxUsername {
 		return Credentials{}, fmt.Errorf("auth: issue credentials: the user name must be 1 to %d bytes", MaxUsername-20)
 	}
-	return Credentials{name, a.cfg.Secrets[0].password(name), expires.Truncate(time.Second)}, nil
+	return Credentials{name, secrets[0].password(name), expires.Truncate(time.Second)}, nil
 }

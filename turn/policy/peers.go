@@ -14,6 +14,7 @@ import (
 // Peers says which peers may be relayed to. What it knows of this machine can be replaced while it is in use.
 type Peers struct {
 	allow, deny []netip.Prefix
+	overrides   bool // a longer prefix in allow overrides deny
 	machine     atomic.Pointer[machine]
 }
 
@@ -32,6 +33,14 @@ func NewPeers(allow, deny []netip.Prefix) *Peers {
 		p.deny = append(p.deny, plainPrefix(x))
 	}
 	p.machine.Store(&machine{})
+	return p
+}
+
+// NewOverridingPeers is NewPeers, except that an allowed network overrides a wider denied one: the
+// longest matching prefix applies, and deny wins a tie.
+func NewOverridingPeers(allow, deny []netip.Prefix) *Peers {
+	p := NewPeers(allow, deny)
+	p.overrides = true
 	return p
 }
 
@@ -72,7 +81,22 @@ func (p *Peers) Media(ap netip.AddrPort) bool {
 }
 
 func (p *Peers) denied(a netip.Addr) bool {
-	return !a.IsValid() || within(never, a) || within(p.deny, a)
+	if !a.IsValid() || within(never, a) {
+		return true
+	}
+	deny := matchLongest(p.deny, a)
+	return deny >= 0 && (!p.overrides || deny >= matchLongest(p.allow, a))
+}
+
+// matchLongest returns the length of the longest prefix that contains a, or -1.
+func matchLongest(list []netip.Prefix, a netip.Addr) int {
+	bits := -1
+	for _, p := range list {
+		if p.Contains(a) {
+			bits = max(bits, p.Bits())
+		}
+	}
+	return bits
 }
 
 // addr says whether every port of the address may be reached.

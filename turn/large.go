@@ -1,0 +1,72 @@
+package turn
+
+import (
+	"encoding/binary"
+	"net"
+	"runtime"
+
+	"github.com/sotto-edge/sotto/internal/offheap"
+	"github.com/sotto-edge/sotto/internal/stun"
+)
+
+// pion/turn has fixed buffers: it truncates a peer's datagram at 1600 bytes, and drops a client's
+// frame at mtu. Larger datagrams therefore bypass it, under the same permissions and limits.
+
+// largeFrame is the size from which a client's frame bypasses pion/turn. It leaves room for padding.
+const largeFrame = mtu - 8
+
+// maxDatagram holds any UDP payload.
+const maxDatagram = 1 << 16
+
+// sendLarge relays the payload of a ChannelData message or Send indication to its peer.
+func (a *allocation) sendLarge(frame []byte, dontFragment bool) {
+	socket, isUDP := a.rel.under.(net.PacketConn)
+	peer, payload := a.parseOutgoing(frame)
+	if !isUDP || peer == nil {
+		a.home.counters.malformed.Add(1)
+		return
+	}
+	a.rel.whole.Store(dontFragment)
+	_, _ = (&peers{PacketConn: socket, relayed: a.rel}).WriteTo(payload, peer) // it counts failures
+}
+
+// parseOutgoing returns a nil peer if the channel is not bound or an attribute is missing.
+func (a *allocation) parseOutgoing(frame []byte) (peer *net.UDPAddr, payload []byte) {
+	if isChannelData(frame) {
+		to, bound := a.peerOf(binary.BigEndian.Uint16(frame))
+		if !bound {
+			return nil, nil
+		}
+		return net.UDPAddrFromAddrPort(to), frame[4:][:binary.BigEndian.Uint16(frame[2:])]
+	}
+	var m stun.Message
+	if m.Parse(frame) != nil {
+		return nil, nil
+	}
+	address, _ := m.Attr(attrXORPeerAddress)
+	to, hasPeer := m.ParseXORAddress(address)
+	payload, hasData := m.Attr(attrData)
+	if !hasPeer || !hasData {
+		return nil, nil
+	}
+	return net.UDPAddrFromAddrPort(to), payload
+}
+
+// readFitting reads the next datagram that fits b, and delivers larger ones to the client itself.
+func (p *peers) readFitting(b []byte) (int, net.Addr, error) {
+	if p.buffer == nil {
+		p.buffer = offheap.Bytes(p, maxDatagram) // only the pages that datagrams reach take memory
+	}
+	for {
+		n, from, err := p.PacketConn.ReadFrom(p.buffer)
+		if err != nil {
+			return 0, nil, err
+		}
+		if n <= len(b) {
+			n = copy(b, p.buffer[:n])
+			runtime.KeepAlive(p) // the owner of the buffer
+			return n, from, nil
+		}
+		p.deliver(addrPort(from), p.buffer[:n])
+	}
+}
