@@ -46,8 +46,8 @@ type TURN struct {
 	TLSListen       string   `toml:"tls_listen" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
 	SharedPorts     bool     `toml:"shared_ports" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
 	Realm           string   `toml:"realm" doc:"Authentication realm of users and secrets."`
-	Users           []string `toml:"users" doc:"Static credentials, each as \"name:password\"."`
-	Secrets         []string `toml:"secrets" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated."`
+	Users           []string `toml:"users" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
+	Secrets         []string `toml:"secrets" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
 	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's first address of each family."`
 	FirstPort       int      `toml:"first_port" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
 	LastPort        int      `toml:"last_port" doc:"Highest port of relayed addresses."`
@@ -66,6 +66,7 @@ type TURN struct {
 
 	// The keys of embedded structs belong to the same table.
 	TURNNetwork
+	TURNAccess
 }
 
 // The engines of TURN.
@@ -221,7 +222,7 @@ func Default() Config {
 				Listen: ":3478", TLSListen: ":5349", SharedPorts: true, Realm: "sotto", Users: []string{}, Secrets: []string{}, RelayAddresses: []string{},
 				FirstPort: 49152, LastPort: 65535, AllowPeers: []string{}, DenyPeers: []string{}, Allocations: 10000, UserAllocations: 20, Alternates: []string{}, Engine: EngineAuto,
 				Guard: true, AllowSources: []string{}, DenySources: []string{}, Realms: []Realm{},
-				TURNNetwork: defaultTURNNetwork(),
+				TURNNetwork: defaultTURNNetwork(), TURNAccess: TURNAccess{DisableTransports: []string{}},
 			},
 			Encryption: Encryption{Default: "preferred"},
 			Cluster:    defaultCluster(),

@@ -1,0 +1,85 @@
+package config
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// TURNAccess holds the keys of the [turn] table that restrict transports and peers.
+type TURNAccess struct {
+	AllowOverridesDeny bool     `toml:"allow_overrides_deny" doc:"Let a network in allow_peers override a wider one in deny_peers, in every realm: the longest matching prefix applies. If false, deny_peers always wins."`
+	DisableTransports  []string `toml:"disable_transports" doc:"Transports that clients may not use, out of \"udp\", \"tcp\", \"tls\" and \"dtls\". Their ports are not opened. Traffic to peers is not affected."`
+	DetectTLS          bool     `toml:"detect_tls" doc:"Accept both plain TCP and TLS on every TCP port of TURN, as coturn does, so that one port can serve turn: and turns: URLs."`
+	DisableTCPRelay    bool     `toml:"disable_tcp_relay" doc:"Refuse TCP allocations (RFC 6062), with which clients open TCP connections to peers. WebRTC does not use them. Clients can still connect over TCP."`
+}
+
+// Serves reports whether clients may use a transport: "udp", "tcp", "tls" or "dtls".
+func (t TURNAccess) Serves(transport string) bool {
+	return !slices.Contains(t.DisableTransports, transport)
+}
+
+func (t TURN) validateAccess(wrong func(key, format string, args ...any)) {
+	for _, name := range t.DisableTransports {
+		if !slices.Contains([]string{"udp", "tcp", "tls", "dtls"}, name) {
+			wrong("turn.disable_transports", "%q: want udp, tcp, tls or dtls", name)
+		}
+	}
+	secure := t.TLSListen != "" || len(t.AdditionalTLSListen) > 0
+	if !t.Serves("udp") && !t.Serves("tcp") && (!secure || !t.Serves("tls") && !t.Serves("dtls")) {
+		wrong("turn.disable_transports", "no transport is left for clients")
+	}
+	if t.DetectTLS && (!t.Serves("tcp") || !t.Serves("tls")) {
+		wrong("turn.disable_transports", "turn.detect_tls needs tcp and tls")
+	}
+	if !t.Serves("udp") && t.NATDiscoveryPort != 0 {
+		wrong("turn.disable_transports", "turn.nat_discovery_port needs udp")
+	}
+}
+
+// Warnings returns the settings that are valid but do not have the effect that they suggest.
+func (t TURN) Warnings() []Problem {
+	out := t.checkPeerLists(t.AllowPeers, t.DenyPeers)
+	for i := range out {
+		out[i].Key = "turn." + out[i].Key
+	}
+	for _, r := range t.Realms {
+		for _, p := range t.checkPeerLists(r.AllowPeers, r.DenyPeers) {
+			out = append(out, Problem{Key: "turn.realms", What: fmt.Sprintf("%s: %s: %s", r.Name, p.Key, p.What)})
+		}
+	}
+	return out
+}
+
+func (t TURN) checkPeerLists(allow, deny []string) (out []Problem) {
+	for _, d := range deny {
+		if p, mapped := parsePeerNetwork(d); mapped {
+			out = append(out, Problem{Key: "deny_peers", What: fmt.Sprintf(
+				"%q denies the IPv4 peers %s; IPv4-mapped addresses always count as IPv4, so remove the entry unless you mean that", d, p)})
+		}
+	}
+	for _, a := range allow {
+		allowed, _ := parsePeerNetwork(a)
+		for _, d := range deny {
+			denied, _ := parsePeerNetwork(d)
+			remedy := "set turn.allow_overrides_deny = true"
+			if denied == allowed {
+				remedy = "remove one of them"
+			} else if t.AllowOverridesDeny || denied.Bits() > allowed.Bits() || !denied.Contains(allowed.Addr()) {
+				continue
+			}
+			out = append(out, Problem{Key: "allow_peers", What: fmt.Sprintf("%q has no effect, because deny_peers has %q; %s", a, d, remedy)})
+			break
+		}
+	}
+	return out
+}
+
+// parsePeerNetwork returns a validated network as the peer policy reads it.
+func parsePeerNetwork(text string) (p netip.Prefix, mapped bool) {
+	p, _ = netip.ParsePrefix(text)
+	if mapped = p.Addr().Is4In6() && p.Bits() >= 96; mapped {
+		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
+	}
+	return p.Masked(), mapped
+}
