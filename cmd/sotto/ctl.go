@@ -41,6 +41,9 @@ type ctlCommand struct {
 		Get   recordingGet   `cmd:"" default:"withargs" help:"Show the status of a meeting's recording."`
 		Start recordingStart `cmd:"" help:"Start recording a meeting. All participants are notified."`
 		Stop  recordingStop  `cmd:"" help:"Stop recording a meeting. All participants are notified."`
+
+		List     recordingList     `cmd:"" help:"List stored recordings, newest first."`
+		Download recordingDownload `cmd:"" help:"Download a recording as one video, or as an archive of its tracks."`
 	} `cmd:"" help:"Manage recordings."`
 	Tokens struct {
 		Join   tokensJoin   `cmd:"" help:"Issue a token for joining a room."`

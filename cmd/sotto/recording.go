@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/client/kms"
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/recorder"
+	"github.com/sotto-edge/sotto/cmd/internal/recorder/compose"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -19,7 +21,7 @@ import (
 )
 
 type recordingCommand struct {
-	Export recordingExport `cmd:"" help:"Decrypt a recording that was made through the connector into playable files. The KMS audits this."`
+	Export recordingExport `cmd:"" help:"Make one video of a recording, with ffmpeg. With -service, decrypt a recording that was made through the connector; the KMS audits this."`
 	Serve  recordingServe  `cmd:"" help:"Run the recording connector, which escrows the keys of recorded meetings under a KMS key."`
 }
 
@@ -42,33 +44,70 @@ func (c recordingServe) Run(env environment) error {
 
 type recordingExport struct {
 	location
-	Recording string `arg:"" type:"existingdir" help:"Directory of the recording."`
-	Output    string `arg:"" help:"Directory to create for the decrypted files."`
-	Service   string `required:"" help:"Name of the KMS service account to decrypt as." placeholder:"NAME"`
+	Recording string `arg:"" type:"existingdir" help:"Directory of the recording. Its other parts are found beside it."`
+	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create for meeting.mp4 and, with -service, for the decrypted files of this part."`
+	Layout    string `default:"grid" enum:"grid,speaker" help:"Layout of the cameras: grid or speaker. A shared screen always takes the main area."`
+	MaxBytes  int64  `help:"Fail if the video reaches this size (default: no limit)." placeholder:"N"`
+	Service   string `and:"account" help:"Name of the KMS service account to decrypt as. Only an end-to-end encrypted recording needs one." placeholder:"NAME"`
 	Type      string `default:"ediscovery" help:"Service type of that account. The organization must consent to it."`
-	KeyFile   string `required:"" type:"existingfile" help:"File with the account's private key." placeholder:"FILE"`
+	KeyFile   string `and:"account" type:"existingfile" help:"File with the account's private key." placeholder:"FILE"`
 }
 
-// Run decrypts a recording and lists the files.
+// Run exports a recording and lists the files.
 func (c recordingExport) Run(env environment) error {
-	client, err := c.connectKMS(env)
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	x := compose.Export{
+		Output: c.Output, Layout: compose.Layout(c.Layout), MaxBytes: c.MaxBytes,
+		Warn: func(err error) { fmt.Fprintln(env.err, "warning:", err) },
+	}
+	var keys recorder.KeySource
+	if c.Service != "" {
+		client, err := c.connectKMS(env)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		keys = client
+	}
+	if !strings.EqualFold(filepath.Ext(c.Output), ".mp4") {
+		if x.Output = filepath.Join(c.Output, "meeting.mp4"); keys != nil {
+			return c.exportTracks(ctx, env, keys, x)
+		}
+		if err := os.Mkdir(c.Output, 0o700); err != nil {
+			return err
+		}
+		defer os.Remove(c.Output) // if it stays empty
+	}
+	duration, err := recorder.ExportVideo(ctx, keys, c.Recording, x)
+	if err == nil {
+		_, err = fmt.Fprintf(env.out, "%s (%.1f s)\n", x.Output, duration.Seconds())
+	}
+	return err
+}
+
+// exportTracks decrypts one part into the output directory, and adds its video if possible.
+func (c recordingExport) exportTracks(ctx context.Context, env environment, keys recorder.KeySource, x compose.Export) error {
+	manifest, err := recorder.Export(ctx, keys, c.Recording, c.Output)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	manifest, err := recorder.Export(context.Background(), client, c.Recording, c.Output)
-	if err != nil {
-		return err
-	}
+	recorder.ReportUndecrypted(manifest, x.Warn)
 	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "FILE\tPARTICIPANT\tSOURCE\tSECONDS")
 	for _, t := range manifest.Tracks {
 		for _, f := range t.Files {
 			fmt.Fprintf(w, "%s\t%q\t%s\t%.1f\n", filepath.Join(c.Output, f.Name), t.Name, t.Source, f.DurationSeconds)
 		}
-		if t.Undecrypted > 0 {
-			fmt.Fprintf(env.err, "warning: %d frames of track %d could not be decrypted and were left out\n", t.Undecrypted, t.Number)
-		}
+	}
+	ffmpeg, err := compose.FindFFmpeg(ctx)
+	if x.Parts = []string{c.Output}; err == nil {
+		_, err = ffmpeg.Export(ctx, x)
+	}
+	if err != nil {
+		x.Warn(fmt.Errorf("no video was made: %w", err))
+	} else {
+		fmt.Fprintf(w, "%s\t\"\"\tmeeting\t%.1f\n", x.Output, manifest.Duration().Seconds())
 	}
 	return w.Flush()
 }

@@ -44,6 +44,8 @@ type Config struct {
 	Recordings  Recordings
 	Tokens      Tokens
 	Relay       Relay
+	// RecordingLibrary serves /admin/v1/recordings; nil has none.
+	RecordingLibrary RecordingLibrary
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
 	// Upgrader upgrades nodes in place; nil finds no node.
@@ -154,6 +156,7 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	api.UseMiddleware(witnessed(cfg.Witness))
 	operations{cfg: cfg, log: log}.register(api)
 	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
+	registerLibrary(api, operations{cfg: cfg, log: log})
 	registerUpgrade(api, cfg.Upgrader)
 	problem.Describe(api.OpenAPI())
 	out, err := json.MarshalIndent(api.OpenAPI(), "", "  ")

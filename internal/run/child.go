@@ -116,7 +116,7 @@ func (c *Child) live(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = held.Close() }()
-	cmd := exec.CommandContext(ctx, self(), c.cfg.Args...)
+	cmd := exec.CommandContext(ctx, Executable(), c.cfg.Args...)
 	cmd.Cancel, cmd.WaitDelay = held.Close, childStops
 	cmd.Env = append([]string{parentFD + "=3"}, c.cfg.Env...)
 	for _, name := range kept {
@@ -180,8 +180,8 @@ func (c *Child) probe(ctx context.Context) {
 	}
 }
 
-// self is this binary, also after another was put in its place.
-func self() string {
+// Executable returns a path of the running binary that stays valid after the file is replaced.
+func Executable() string {
 	const running = "/proc/self/exe"
 	if _, err := os.Stat(running); err == nil {
 		return running

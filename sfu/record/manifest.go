@@ -44,6 +44,15 @@ type Manifest struct {
 	Continues *Continuation `json:"continues,omitempty"`
 }
 
+// Duration returns the time from the start of the recording to its end or latest update.
+func (m Manifest) Duration() time.Duration {
+	end := m.UpdatedAt
+	if m.EndedAt != nil {
+		end = *m.EndedAt
+	}
+	return max(0, end.Sub(m.StartedAt))
+}
+
 // Continuation links a recording to the one that it continues after a takeover or an upgrade.
 type Continuation struct {
 	// ID names the earlier recording, which is on the node that made it.
@@ -67,6 +76,8 @@ type TrackEntry struct {
 	Sync          string     `json:"sync,omitempty"`
 	Clock         *Clock     `json:"clock,omitempty"`
 	Ended         bool       `json:"ended"`
+	// EndSeconds is when the track ended, on the recording's timeline; 0 if that is unknown.
+	EndSeconds float64 `json:"end_seconds,omitempty"`
 
 	Files  []*FileEntry `json:"files"`
 	Gaps   []Gap        `json:"gaps,omitempty"`
@@ -101,8 +112,8 @@ type Clock struct {
 	DriftPPM       float64 `json:"drift_ppm"` // how much faster RTP time runs than NTP time
 }
 
-// FileEntry is one file of a track. There is another one when the codec changes, what is sent is no longer readable, the
-// file takes no more, or nothing came for half a day.
+// FileEntry is one file of a track. A new file begins when the codec or a camera's resolution changes, the media becomes
+// unreadable, the file reaches its size limit, or nothing arrived for 12 hours.
 type FileEntry struct {
 	Name   string `json:"name"`
 	Index  string `json:"index,omitempty"`
@@ -114,7 +125,7 @@ type FileEntry struct {
 	OffsetSeconds   float64 `json:"offset_seconds"`
 	DurationSeconds float64 `json:"duration_seconds"`
 	Bytes           int64   `json:"bytes"`
-	Width           int     `json:"width,omitempty"` // of the first picture
+	Width           int     `json:"width,omitempty"` // of the first video frame
 	Height          int     `json:"height,omitempty"`
 }
 

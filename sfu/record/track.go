@@ -94,6 +94,7 @@ func (t *track) pump() {
 			t.unmute(rec.At)
 		case tap.End:
 			t.unmute(rec.At)
+			t.entry.EndSeconds = seconds(t.since(rec.At))
 			t.close()
 			return
 		}

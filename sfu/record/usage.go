@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -32,6 +33,19 @@ func (r *Recorder) measure() error {
 
 // Used returns the bytes that recordings take.
 func (r *Recorder) Used() int64 { return r.used.Load() }
+
+// Available measures the directory and returns how many more bytes it may hold.
+func (r *Recorder) Available() int64 {
+	available := int64(math.MaxInt64)
+	if r.cfg.MaxBytes > 0 {
+		_ = r.measure() // the previous sum stays
+		available = r.cfg.MaxBytes - r.used.Load()
+	}
+	if free, ok := space.Free(r.cfg.Directory); ok {
+		available = min(available, free-r.cfg.MinFree)
+	}
+	return max(0, available)
+}
 
 // room says whether a recording may go on, or why not.
 func (r *Recorder) room() (Reason, bool) {

@@ -70,6 +70,20 @@ func (c *Client) Get(path string, out any) error {
 func (c *Client) Do(method, path string, body any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(c.Timeout, requestTimeout))
 	defer cancel()
+	resp, err := c.send(ctx, method, path, body)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	response, err := io.ReadAll(io.LimitReader(resp.Body, 64<<20))
+	if err != nil {
+		return nil, fmt.Errorf("ctl: %w", err)
+	}
+	return response, nil
+}
+
+// send returns a response with a status below 400.
+func (c *Client) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var in io.Reader
 	if body != nil {
 		text, err := json.Marshal(body)
@@ -96,16 +110,12 @@ func (c *Client) Do(method, path string, body any) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ctl: %w", err)
 	}
-	defer resp.Body.Close()
-	response, err := io.ReadAll(io.LimitReader(resp.Body, 64<<20))
-	if err != nil {
-		return nil, fmt.Errorf("ctl: %w", err)
-	}
 	if resp.StatusCode < 400 {
-		return response, nil
+		return resp, nil
 	}
+	defer resp.Body.Close()
 	var p problem.Problem
-	if json.Unmarshal(response, &p) != nil || p.Code == "" {
+	if json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&p) != nil || p.Code == "" {
 		return nil, fmt.Errorf("ctl: %s responded with %s", c.base, resp.Status)
 	}
 	if p.Hint != "" {

@@ -278,6 +278,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
+	cfg.RecordingLibrary = a.meetings.library
 	if a.routing != nil {
 		cfg.Drains = a.replicas.drains
 		return a.routing.newAdminHandler(cfg)

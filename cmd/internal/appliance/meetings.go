@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/cascade"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/recorder/library"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/webhook"
@@ -52,7 +53,8 @@ type meetings struct {
 	streams    *icetcp.Server // nil: no ICE-TCP
 	streaming  sync.WaitGroup
 	recorder   *record.Recorder // nil: recording is disabled
-	webhooks   *webhook.Sender  // nil: no webhooks
+	library    *library.Library
+	webhooks   *webhook.Sender // nil: no webhooks
 	service    *signaling.Service
 	activity   activityLog
 	watching   *run.Group      // records TURN refusals; nil: TURN is disabled
@@ -218,6 +220,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	if m.keys != nil {
 		mux.Handle(m.keys.Pattern(), m.keys)
 	}
+	m.library = openLibrary(m, opts, routes, mux, log)
 	mux.Handle("/", web.Handler(web.Config{Embedders: cfg.Server.Embedders}))
 	m.handler = mux
 
@@ -300,6 +303,9 @@ func (m *meetings) notifyShutdown() {
 // close ends sessions and media, and waits for their goroutines.
 func (m *meetings) close() error {
 	var errs []error
+	if m.library != nil {
+		m.library.Close()
+	}
 	if m.keys != nil {
 		m.keys.Close()
 	}

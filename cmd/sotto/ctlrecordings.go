@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+type recordingList struct {
+	Room  string `arg:"" optional:"" help:"List only the recordings of this room."`
+	Limit int    `default:"1000" help:"Maximum number of recordings."`
+}
+
+// Run lists the stored recordings.
+func (v recordingList) Run(c *ctlCommand, env environment) error {
+	var out struct {
+		Recordings  []admin.StoredRecording
+		Unreachable []string
+	}
+	query := url.Values{"room": {v.Room}, "limit": {strconv.Itoa(v.Limit)}}
+	return c.call(env, http.MethodGet, "/recordings?"+query.Encode(), nil, &out, func(w io.Writer) {
+		fmt.Fprintln(w, "ID\tROOM\tSTARTED\tDURATION\tBYTES\tVIDEO")
+		for _, r := range out.Recordings {
+			video := r.Video.State
+			if r.Video.Reason != "" {
+				video += " (" + r.Video.Reason + ")"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%v\t%d\t%s\n", r.ID, r.Room, r.Started.Local().Format(time.DateTime), time.Duration(r.Seconds)*time.Second, r.Bytes, video)
+		}
+		if len(out.Unreachable) > 0 {
+			fmt.Fprintf(env.err, "warning: no answer from %s\n", strings.Join(out.Unreachable, ", "))
+		}
+	})
+}
+
+type recordingDownload struct {
+	ID     string `arg:"" help:"ID of the recording."`
+	File   string `arg:"" optional:"" help:"File to create (default: ID.mp4, or ID.zip if the server cannot make a video). A name that ends in .zip selects the tracks."`
+	Tracks bool   `help:"Download the tracks as a ZIP archive instead of the video."`
+}
+
+// noVideoReasons explains admin.RecordingVideoState.Reason.
+var noVideoReasons = map[string]string{
+	"running":   "the recording is still running",
+	"encrypted": "the recording is end-to-end encrypted, and only `sotto recording export` decrypts it",
+	"empty":     "the recording has no playable audio or video",
+	"no_ffmpeg": "the server lacks ffmpeg 5.1 or later with an H.264 encoder",
+	"no_space":  "the server has too little space for it (recording.max_bytes)",
+}
+
+// Run downloads a recording, after waiting for the server to make its video.
+func (v recordingDownload) Run(c *ctlCommand, env environment) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	client, err := c.adminClient(env)
+	if err != nil {
+		return err
+	}
+	path, format, extension := "/admin/v1/recordings/"+url.PathEscape(v.ID), admin.RecordingArchive, ".zip"
+	var r admin.StoredRecording
+	if err := client.Get(path, &r); err != nil {
+		return err
+	}
+	if !v.Tracks && !strings.HasSuffix(v.File, extension) && !r.Running {
+		if r, err = awaitVideo(ctx, client, path, env); err != nil {
+			return err
+		}
+		switch reason := cmp.Or(noVideoReasons[r.Video.Reason], "the export failed; see the server's log"); {
+		case r.Video.State == "ready":
+			format, extension = admin.RecordingVideo, ".mp4"
+		case v.File != "":
+			return fmt.Errorf("ctl: there is no video: %s; -tracks downloads the tracks", reason)
+		default:
+			fmt.Fprintf(env.err, "There is no video: %s. Downloading the tracks.\n", reason)
+		}
+	}
+	if r.Incomplete {
+		fmt.Fprintln(env.err, "warning: a part of the recording was deleted or is on an unreachable node")
+	}
+	file := cmp.Or(v.File, url.PathEscape(v.ID)+extension)
+	size, err := client.Download(ctx, path+"/"+format, file)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return json.NewEncoder(env.out).Encode(map[string]any{"file": file, "format": format, "bytes": size})
+	}
+	_, err = fmt.Fprintf(env.out, "%s (%d bytes)\n", file, size)
+	return err
+}
+
+// awaitVideo requests the video, again if the server has restarted, until it is no longer being prepared.
+func awaitVideo(ctx context.Context, client *apiclient.Client, path string, env environment) (r admin.StoredRecording, err error) {
+	for first := true; ; first = false {
+		method, target := http.MethodGet, path
+		if first || r.Video.State == "none" {
+			method, target = http.MethodPost, path+"/video"
+		}
+		response, err := client.Do(method, target, nil)
+		if r = (admin.StoredRecording{}); err == nil {
+			err = json.Unmarshal(response, &r)
+		}
+		if err != nil || r.Video.State != "preparing" && r.Video.State != "none" {
+			return r, err
+		}
+		if first {
+			fmt.Fprintln(env.err, "Waiting for the server to make the video.")
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return r, ctx.Err()
+		}
+	}
+}

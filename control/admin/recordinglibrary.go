@@ -1,0 +1,180 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"github.com/sotto-edge/sotto/control/problem"
+)
+
+// The formats in which a recording can be downloaded.
+const (
+	RecordingVideo   = "video"   // one MP4 file
+	RecordingArchive = "archive" // a ZIP file of the tracks
+)
+
+// RecordingLibrary serves stored recordings. Errors wrap ErrNotFound for an unknown ID.
+type RecordingLibrary interface {
+	// ListRecordings returns those of the given rooms, or all if rooms is nil, newest first. The
+	// error may be a *PartialError.
+	ListRecordings(ctx context.Context, rooms []string) ([]StoredRecording, error)
+	FindRecording(ctx context.Context, id string) (StoredRecording, error)
+	// PrepareVideo starts making the video, unless it exists, is being made or is unavailable.
+	PrepareVideo(ctx context.Context, id string) (StoredRecording, error)
+	// OpenDownload returns the handler that sends the file. The error wraps ErrRefused if there is
+	// no such file yet.
+	OpenDownload(ctx context.Context, id, format string) (http.Handler, error)
+}
+
+// StoredRecording is a recording on disk.
+type StoredRecording struct {
+	ID         string              `json:"id" doc:"ID of the first part."`
+	Room       string              `json:"room"`
+	Started    time.Time           `json:"started"`
+	Seconds    float64             `json:"seconds"`
+	Bytes      int64               `json:"bytes" doc:"Size of the tracks."`
+	Running    bool                `json:"running"`
+	Encrypted  bool                `json:"encrypted" doc:"At least one track is end-to-end encrypted or unreadable."`
+	Incomplete bool                `json:"incomplete" doc:"A part was deleted or is on an unreachable node."`
+	Video      RecordingVideoState `json:"video"`
+	Parts      []RecordingPart     `json:"parts,omitempty" nullable:"false" doc:"A takeover or an in-place upgrade begins a new part."`
+}
+
+// RecordingVideoState is the state of a recording's MP4 file.
+type RecordingVideoState struct {
+	State  string `json:"state" enum:"none,preparing,ready,failed,unavailable" doc:"A video can be requested in the states none and failed."`
+	Reason string `json:"reason,omitempty" enum:"running,encrypted,empty,no_ffmpeg,no_space,error" doc:"Why it has failed or is unavailable."`
+	Bytes  int64  `json:"bytes,omitempty"`
+}
+
+// RecordingPart is one directory of a recording.
+type RecordingPart struct {
+	ID   string `json:"id" doc:"Subdirectory in the node's recordings directory."`
+	Node string `json:"node,omitempty"`
+}
+
+type (
+	askRecordings struct {
+		Room  string `query:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
+		Limit int    `query:"limit" minimum:"1" maximum:"100000" default:"1000"`
+	}
+	storedRecordingList struct {
+		Body struct {
+			Recordings  []StoredRecording `json:"recordings" nullable:"false"`
+			Unreachable []string          `json:"unreachable,omitempty" nullable:"false" doc:"Nodes of the cluster that did not answer, and whose recordings are missing."`
+		}
+	}
+	inStoredRecording struct {
+		ID string `path:"id" maxLength:"64" doc:"ID of the recording or of any of its parts."`
+	}
+	oneStoredRecording struct {
+		Body StoredRecording
+	}
+)
+
+// noLibrary has no recordings.
+type noLibrary struct{}
+
+func (noLibrary) ListRecordings(context.Context, []string) ([]StoredRecording, error) {
+	return nil, nil
+}
+
+func (noLibrary) FindRecording(context.Context, string) (StoredRecording, error) {
+	return StoredRecording{}, ErrNotFound
+}
+
+func (noLibrary) PrepareVideo(context.Context, string) (StoredRecording, error) {
+	return StoredRecording{}, ErrNotFound
+}
+
+func (noLibrary) OpenDownload(context.Context, string, string) (http.Handler, error) {
+	return nil, ErrNotFound
+}
+
+type libraryOperations struct {
+	operations operations
+	library    RecordingLibrary
+}
+
+func registerLibrary(api huma.API, o operations) {
+	l := libraryOperations{o, o.cfg.RecordingLibrary}
+	if l.library == nil {
+		l.library = noLibrary{}
+	}
+	const path = "/admin/v1/recordings"
+	missing := []int{http.StatusUnauthorized, http.StatusNotFound}
+	huma.Register(api, huma.Operation{
+		OperationID: "list-recordings", Method: http.MethodGet, Path: path,
+		Summary: "List stored recordings, newest first", Errors: []int{http.StatusUnauthorized},
+	}, l.list)
+	huma.Register(api, huma.Operation{
+		OperationID: "get-stored-recording", Method: http.MethodGet, Path: path + "/{id}",
+		Summary: "Get a stored recording", Errors: missing,
+	}, l.describe("get recording ", l.library.FindRecording))
+	huma.Register(api, huma.Operation{
+		OperationID: "prepare-recording-video", Method: http.MethodPost, Path: path + "/{id}/video",
+		Summary: "Start making the video of a recording", Errors: missing,
+	}, l.describe("prepare the video of recording ", l.library.PrepareVideo))
+	for _, d := range []struct{ format, mediaType, summary string }{
+		{RecordingVideo, "video/mp4", "Download the video of a recording"},
+		{RecordingArchive, "application/zip", "Download the tracks of a recording"},
+	} {
+		huma.Register(api, huma.Operation{
+			OperationID: "download-recording-" + d.format, Method: http.MethodGet, Path: path + "/{id}/" + d.format,
+			Summary: d.summary, Errors: []int{http.StatusUnauthorized, http.StatusNotFound, http.StatusConflict},
+			Responses: map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{d.mediaType: {}}}},
+		}, l.download(d.format))
+	}
+}
+
+func (l libraryOperations) list(ctx context.Context, in *askRecordings) (*storedRecordingList, error) {
+	var rooms []string
+	if in.Room != "" {
+		rooms = []string{in.Room}
+	}
+	list, err := l.library.ListRecordings(ctx, rooms)
+	out := &storedRecordingList{}
+	if out.Body.Unreachable, err = splitPartial(err); err != nil {
+		return nil, l.toProblem("list recordings", err)
+	}
+	out.Body.Recordings = append([]StoredRecording{}, list[:min(len(list), in.Limit)]...)
+	return out, nil
+}
+
+func (l libraryOperations) describe(operation string, call func(context.Context, string) (StoredRecording, error)) func(context.Context, *inStoredRecording) (*oneStoredRecording, error) {
+	return func(ctx context.Context, in *inStoredRecording) (*oneStoredRecording, error) {
+		r, err := call(ctx, in.ID)
+		if err != nil {
+			return nil, l.toProblem(operation+in.ID, err)
+		}
+		return &oneStoredRecording{r}, nil
+	}
+}
+
+func (l libraryOperations) download(format string) func(context.Context, *inStoredRecording) (*huma.StreamResponse, error) {
+	return func(ctx context.Context, in *inStoredRecording) (*huma.StreamResponse, error) {
+		h, err := l.library.OpenDownload(ctx, in.ID, format)
+		if err != nil {
+			return nil, l.toProblem("download recording "+in.ID, err)
+		}
+		return &huma.StreamResponse{Body: func(ctx huma.Context) {
+			r, w := humago.Unwrap(ctx)
+			h.ServeHTTP(w, r)
+		}}, nil
+	}
+}
+
+func (l libraryOperations) toProblem(operation string, err error) error {
+	switch {
+	case errors.Is(err, ErrNotFound):
+		return problem.New(http.StatusNotFound, operation+": not found", "GET /admin/v1/recordings lists the recordings")
+	case errors.Is(err, ErrRefused):
+		return problem.New(http.StatusConflict, operation+": "+err.Error(), "a recording must have ended, and POST /admin/v1/recordings/{id}/video makes its video")
+	}
+	return l.operations.refusal(operation, err)
+}
