@@ -107,11 +107,11 @@ func (t *trackExport) createFile(codec rtp.Codec, out *FileEntry, decrypt contai
 		out.Name, out.Format = fileStem(t.entry.Number, "audio", len(t.entry.Files))+".ogg", FormatOgg
 		return asFile(newSound(d, out.Name, uint32(t.entry.Number)))
 	}
-	stem := fileStem(t.entry.Number, "video", len(t.entry.Files))
-	video := newPictures(d, codec, out, func(extension string) string { return stem + extension }, func(from, to int64) {
+	name := func(extension string) string { return fileStem(t.entry.Number, "video", len(t.entry.Files)) + extension }
+	video := newPictures(d, codec, out, name, func(from, to int64) {
 		put(&t.entry.Gaps, Gap{Span: Span{AtSeconds: out.OffsetSeconds + seconds(from), Seconds: seconds(to - from)}, Reason: GapLoss}, &t.entry.Omitted)
 	})
-	video.dep.Decrypt = decrypt
+	video.dep.Decrypt, video.camera = decrypt, newCameraFiles(t.entry)
 	return video, nil
 }
 
@@ -159,9 +159,10 @@ func (t *trackExport) convertFile(in *FileEntry) error {
 	if err := errors.Join(err, f.finish()); err != nil {
 		return err
 	}
-	if out.Name != "" { // video without a key frame has no file
-		out.Bytes, out.DurationSeconds = f.written(), seconds(f.duration())
-		t.entry.Files = append(t.entry.Files, out)
+	if video, ok := f.(*pictures); ok {
+		out = video.entry // without a key frame it has no name
 	}
+	describeFile(f, out)
+	listFile(t.entry, out)
 	return nil
 }

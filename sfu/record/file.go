@@ -107,6 +107,8 @@ type pictures struct {
 	dep   *container.Depacketizer
 	file  *container.Matroska
 
+	camera cameraFiles
+
 	ts       uint32 // of the packet at hand
 	pos      int64  // and its position
 	before   int64  // position of the last other timestamp
@@ -151,15 +153,16 @@ func (v *pictures) picture(p *container.Picture) {
 		return
 	}
 	v.skipping = false
-	if v.file == nil {
-		if v.err = v.begin(p); v.err != nil {
-			v.skip()
-			return
-		}
-	}
 	at := v.pos
 	if p.Timestamp != v.ts { // without a marker it ends with the first packet of the next one
 		at = v.before
+	}
+	if v.err = v.splitOnResize(p, at); v.err == nil && v.file == nil {
+		v.err = v.begin(p)
+	}
+	if v.err != nil {
+		v.skip()
+		return
 	}
 	if v.dep.Dropped != 0 || v.dropped != 0 {
 		v.dep.Dropped, v.dropped = 0, 0
@@ -167,7 +170,7 @@ func (v *pictures) picture(p *container.Picture) {
 			v.gap(v.shown, at)
 		}
 	}
-	if v.err = v.file.Write(at, p.Key, p.Data); v.err != nil {
+	if v.err = v.file.Write(at-v.camera.start, p.Key, p.Data); v.err != nil {
 		v.skip()
 		return
 	}
@@ -220,16 +223,16 @@ func (v *pictures) finish() error {
 
 func (v *pictures) written() int64 {
 	if v.file == nil {
-		return 0
+		return v.camera.bytes
 	}
-	return v.file.Written()
+	return v.camera.bytes + v.file.Written()
 }
 
 func (v *pictures) duration() int64 {
 	if v.file == nil {
-		return 0
+		return v.camera.start
 	}
-	return v.file.Duration()
+	return v.camera.start + v.file.Duration()
 }
 
 // raw stores packets as they came.

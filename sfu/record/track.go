@@ -231,7 +231,8 @@ func (t *track) openFile(opaque bool) {
 		t.fe.Name, t.fe.Format, t.fe.Codec = stem+".ogg", FormatOgg, rtp.Opus.String()
 		f, err = asFile(newSound(&t.d, t.fe.Name, uint32(t.entry.Number)))
 	default:
-		f = newPictures(&t.d, t.codec, t.fe, func(ext string) string { return stem + ext }, t.pictureGap)
+		video := newPictures(&t.d, t.codec, t.fe, func(ext string) string { return fileStem(t.entry.Number, t.entry.Kind, len(t.entry.Files)) + ext }, t.pictureGap)
+		video.camera, f = newCameraFiles(&t.entry), video
 	}
 	t.size, t.unsure = 0, 0
 	if err != nil {
@@ -240,7 +241,7 @@ func (t *track) openFile(opaque bool) {
 		return
 	}
 	t.file = f
-	t.list()
+	listFile(&t.entry, t.fe)
 }
 
 // fileStem returns the name, without an extension, of the file that follows a track's earlier files.
@@ -249,13 +250,6 @@ func fileStem(track int, kind string, earlier int) string {
 		return fmt.Sprintf("%03d-%s", track, kind)
 	}
 	return fmt.Sprintf("%03d-%s-%d", track, kind, earlier+1)
-}
-
-// list puts the file at hand into the manifest once it is there.
-func (t *track) list() {
-	if n := len(t.entry.Files); t.fe.Name != "" && (n == 0 || t.entry.Files[n-1] != t.fe) {
-		t.entry.Files = append(t.entry.Files, t.fe)
-	}
 }
 
 // asFile keeps a nil of a type from becoming an interface that is not nil.
@@ -290,7 +284,7 @@ func (t *track) write(p *packet) {
 			t.doubtful++
 		}
 	case *pictures:
-		t.list()
+		listFile(&t.entry, f.entry)
 		t.doubtful = f.doubtful
 		if f.waiting() {
 			t.wantKey(p.at)
@@ -383,7 +377,7 @@ func (t *track) closeFile() {
 		return
 	}
 	t.wrote(t.file.finish())
-	t.describeFile()
+	describeFile(t.file, t.fe)
 	t.past += t.file.written()
 	t.file, t.fe = nil, nil
 }
@@ -412,14 +406,10 @@ func (t *track) written() int64 {
 	return t.past + t.file.written()
 }
 
-func (t *track) describeFile() {
-	t.fe.Bytes, t.fe.DurationSeconds = t.file.written(), seconds(t.file.duration())
-}
-
 // describe brings the manifest's entry up to date.
 func (t *track) describe() {
 	if t.file != nil {
-		t.describeFile()
+		describeFile(t.file, t.fe)
 	}
 	if !t.line.started {
 		return
