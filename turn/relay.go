@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -171,7 +172,7 @@ type relayed struct {
 	dontFragment bool        // nothing goes out in fragments
 	whole        atomic.Bool // the next packet does not
 	once         sync.Once
-	released     sync.Once
+	released     atomic.Bool   // by the library
 	free         chan struct{} // closed when the library has forgotten it
 }
 
@@ -200,13 +201,25 @@ func (r *relayed) shut() {
 
 // release is the library's way to end it: it has struck it from its table before.
 func (r *relayed) release() {
+	if r.released.Swap(true) {
+		return
+	}
 	r.close()
 	if r.tcp || r.alloc.Load() == nil {
 		_ = r.under.Close()
 	} else {
 		r.server.keeper.tell(wish{socket: r.under}) // behind its flows
 	}
-	r.released.Do(func() { close(r.free) })
+	close(r.free)
+}
+
+// exitIfReleased ends the calling goroutine, pion/turn's reader of the relayed address, if pion/turn
+// has deleted the allocation. Given an error, the reader would delete whatever allocation the
+// 5-tuple has by then, which may be the client's next one.
+func (r *relayed) exitIfReleased() {
+	if r.released.Load() {
+		runtime.Goexit()
+	}
 }
 
 // peers is the UDP socket of a relayed address. It lets through what permissions, policy and limits let.
@@ -295,6 +308,7 @@ func (p *peers) ReadFrom(b []byte) (int, net.Addr, error) {
 	for failed := 0; ; {
 		n, from, err := p.readFitting(b)
 		if err != nil {
+			p.exitIfReleased()
 			if errors.Is(err, net.ErrClosed) {
 				return 0, nil, err
 			}
@@ -339,6 +353,7 @@ func (d *doorway) Accept() (net.Conn, error) {
 	for {
 		c, err := d.Listener.Accept()
 		if err != nil {
+			d.exitIfReleased()
 			return nil, err
 		}
 		peer := addrPort(c.RemoteAddr())
