@@ -93,6 +93,8 @@ func TestAddressesAfterStartup(t *testing.T) {
 	a, b := l.dial("udp", server, "ann").Allocate(UDP), l.dial("tls", serverIP+":5349", "bob").Allocate(UDP)
 	expectRelayedAt(t, a, serverIP)
 	Exchange(a, b)
+	const mobilityTicket = 0x8030
+	Exchange(l.dial("udp", server, "ann").Allocate(UDP, stun.RawAttribute{Type: mobilityTicket}), l.dial("tcp", server, "bob").Allocate(UDP))
 	peer := l.listenUDP(l.clients, peerIP+":5000")
 	a.Expect(0, stun.MethodChannelBind, Channel(0x4100), peerAt(5000))
 	must(peer.WriteToUDPAddrPort([]byte("from the peer"), a.Relayed))(t)
@@ -101,7 +103,7 @@ func TestAddressesAfterStartup(t *testing.T) {
 	if !suite.Selected(suite.TURN) {
 		return
 	}
-	l.runCoturnClient(serverIP, "-y -M")
+	l.runCoturnClient(serverIP, "-y")
 	l.server.IP("link set unplugged up")
 	l.waitForLog(`listens on a new address.*` + tentative + `\]:3480`)
 	l.server.IP("addr del " + tentative + "/64 dev idle")
