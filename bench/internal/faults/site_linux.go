@@ -39,10 +39,13 @@ media.loudest = %d
 		return nil, err
 	}
 	s := &site{lab: lab, clustered: clustered, victim: lab.Nodes[0], reconnect: lab.Front}
-	if !clustered {
-		if err := s.startWithSpare(ctx, lab.Nodes[1]); err != nil {
-			return nil, errors.Join(err, lab.Close())
-		}
+	if clustered {
+		err = s.waitUntilWhole(ctx)
+	} else {
+		err = s.startWithSpare(ctx, lab.Nodes[1])
+	}
+	if err != nil {
+		return nil, errors.Join(err, lab.Close())
 	}
 	return s, nil
 }
@@ -96,6 +99,24 @@ func (s *site) restore(ctx context.Context, fault string) (err error) {
 	}
 	if err != nil {
 		return err
+	}
+	return s.waitUntilWhole(ctx)
+}
+
+// waitUntilWhole waits until every node reaches the others and the database.
+func (s *site) waitUntilWhole(ctx context.Context) error {
+	nodes := float64(len(s.lab.Nodes))
+	for name, want := range map[string]float64{"sotto_store_available": nodes, "sotto_cluster_directory_peers": nodes * (nodes - 1)} {
+		err := clusterlab.Poll(ctx, func() error {
+			got, err := s.lab.SumMetric(ctx, name)
+			if err == nil && got != want {
+				err = fmt.Errorf("%s is %v in total, want %v", name, got, want)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
 	}
 	return s.lab.WaitForMembers(ctx, s.lab.Nodes...)
 }

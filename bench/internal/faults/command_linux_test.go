@@ -1,0 +1,42 @@
+package faults
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/suite"
+)
+
+// TestCommand runs the benchmark through the binary. It asserts what is counted, not how long it took.
+func TestCommand(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	page := filepath.Join(t.TempDir(), "report.html")
+	cmd := exec.CommandContext(t.Context(), suite.Binary(t), "bench", "failover", "-sessions", "2", "-participants", "2", "-rounds", "2", "-json", "-report", page)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v: %s", err, &stderr)
+	}
+	var got struct {
+		Gap            float64 `json:"gap_seconds_p99"`
+		ReconnectGap   float64 `json:"reconnect_gap_seconds_p99"`
+		Renegotiations *int    `json:"renegotiations"`
+		Rejoins        int     `json:"rejoins"`
+	}
+	if err := json.Unmarshal(out, &got); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	const audioInterval = 0.02
+	if got.Gap < audioInterval || got.ReconnectGap < audioInterval || got.Renegotiations == nil || *got.Renegotiations != 0 || got.Rejoins != 0 {
+		t.Errorf("result: %s", out)
+	}
+	if html, err := os.ReadFile(page); err != nil || !strings.Contains(string(html), "ms after the fault") {
+		t.Errorf("the report has no timeline: %v", err)
+	}
+}
