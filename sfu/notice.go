@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"log/slog"
 	"math"
 	"sync"
 	"time"
@@ -19,14 +20,16 @@ const (
 
 // notice is what a shard has to tell control: one of its fields is set.
 type notice struct {
-	live   *publication // its first packet has arrived
-	wanted *publication // another layer than before is the highest that is of use: top
-	top    int
-	moved  *endpoint // its transport is in another state: to
-	to     State
-	dirty  *conference // it needs a new checkpoint
-	levels []level
-	now    int64
+	live    *publication // its first packet has arrived
+	wanted  *publication // another layer than before is the highest that is of use: top
+	top     int
+	moved   *endpoint // its transport is in another state: to
+	to      State
+	dirty   *conference  // it needs a new checkpoint
+	warned  *publication // its stream has a problem
+	problem string
+	levels  []level
+	now     int64
 }
 
 // level is the loudness of one packet, as its publisher says it.
@@ -100,6 +103,11 @@ func (s *shard) Demand(t *forward.Track, top int) {
 	s.node.notices.put(notice{wanted: t.User.(*publication), top: top})
 }
 
+// Warn implements forward.Warner.
+func (s *shard) Warn(t *forward.Track, problem string) {
+	s.node.notices.put(notice{warned: t.User.(*publication), problem: problem})
+}
+
 // State implements forward.Observer.
 func (s *shard) State(p *forward.Peer, st transport.State) {
 	s.node.notices.put(notice{moved: p.User.(*endpoint), to: st})
@@ -149,6 +157,9 @@ func (n *Node) handle(x *notice, talking map[*conference]struct{}) {
 		x.live.owner.conf.wentLive(x.live)
 	case x.wanted != nil:
 		x.wanted.owner.conf.demanded(x.wanted, x.top)
+	case x.warned != nil:
+		n.log.Warn("sfu: "+x.problem, slog.String("conference", x.warned.owner.conf.id), slog.String("participant", string(x.warned.owner.id)),
+			slog.String("track", string(x.warned.id)))
 	case x.dirty != nil:
 		emitChanged(x.dirty)
 	case x.moved != nil:

@@ -178,6 +178,7 @@ func (a *answering) begin(e *endpoint) error {
 			if cfg.RIDs = x.rids; len(x.rids) > 0 {
 				cfg.SSRCs = nil
 			}
+			cfg.InspectH264, cfg.ParameterSets = true, offeredParameterSets(x.sent.Codecs, x.codecs)
 			x.pub.media = e.peer.NewTrack(cfg)
 		}
 		return nil

@@ -1,6 +1,7 @@
 package sfu
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/rtp"
+	"github.com/sotto-edge/sotto/sfu/forward"
 )
 
 // maxOfferedTracks is the number of sources of each kind.
@@ -185,6 +187,22 @@ func answerParameters(c Codec, publishes bool) string {
 		}
 	}
 	return strings.Join(kept, ";")
+}
+
+// offeredParameterSets returns the NAL units in the sprop-parameter-sets of the agreed H.264 format (RFC 6184 §8.1). It skips malformed
+// ones, because the stream may also carry them in band.
+func offeredParameterSets(offered []Codec, agreed []forward.CodecMap) (units [][]byte) {
+	for _, c := range offered {
+		if !slices.ContainsFunc(agreed, func(m forward.CodecMap) bool { return m.Codec == rtp.H264 && m.PayloadType == c.PayloadType }) {
+			continue
+		}
+		for text := range strings.SplitSeq(formatParameter(c.FMTP, "sprop-parameter-sets"), ",") {
+			if unit, err := base64.RawStdEncoding.DecodeString(strings.Trim(text, `= "`)); err == nil && len(unit) > 0 {
+				units = append(units, unit)
+			}
+		}
+	}
+	return units
 }
 
 // formatParameter returns the value of an fmtp parameter, or "".

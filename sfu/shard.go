@@ -57,7 +57,7 @@ type shard struct {
 func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 	cfg := &s.node.cfg
 	s.pool = pktbuf.NewPool(cfg.Buffers)
-	s.router = forward.New(forward.Config{Observer: s, Pool: s.pool, Epoch: rtcp.NTP(s.node.epoch)})
+	s.router = forward.New(forward.Config{Observer: s, Warner: s, Pool: s.pool, Epoch: rtcp.NTP(s.node.epoch)})
 	var err error
 	if s.dtls, err = handshake.NewPool(handshake.Config{Post: s.reply, Certificate: cert}); err != nil {
 		return err

@@ -209,8 +209,12 @@ func (l *Leg) apply(from *Layer, p *packet, v layer.Verdict, stamp layer.Stamp, 
 	switch {
 	case v == layer.Begin || v == layer.Send && !at:
 		l.start(from, p, stamp, now)
+		insertParameterSets(l, from, p, now)
 		l.send(p, stamp, now)
 	case v == layer.Send:
+		if p.info.Key {
+			insertParameterSets(l, from, p, now)
+		}
 		l.send(p, stamp, now)
 	case at:
 		l.leave(p, now)
@@ -448,6 +452,9 @@ func (l *Leg) again(number int64, least int, probe bwe.ProbeID, now int64) bool 
 	sp := l.num.find(number)
 	if sp == nil || sp.layer == nil || l.repair == nil || sp.layer.ring == nil || sp.layer.id != sp.id || l.track == nil || l.repair.Spent() {
 		return false
+	}
+	if sp.parameterSets {
+		return least == 0 && resendParameterSets(l, sp, now)
 	}
 	buf := sp.layer.ring.Get(number - sp.offset)
 	var h rtp.Header

@@ -207,6 +207,10 @@ func (m *Mirror) take(r *Router, p *parcel, now int64) {
 
 func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now int64) {
 	t := m.track
+	if p.ext == parameterSetsNumber {
+		receiveParameterSets(l, p.data[:p.size])
+		return
+	}
 	if t.muted || len(t.legs) == 0 {
 		l.opening.forget()
 		return
@@ -237,6 +241,9 @@ func (m *Mirror) receive(r *Router, l *Layer, p *parcel, now int64) {
 	}
 	if t.codec != p.codec && p.codec != rtp.RED {
 		t.setCodec(p.codec)
+	}
+	if t.h264 != nil {
+		inspectH264(l, p.codec, b.Bytes(), &h)
 	}
 	l.take(b, &h, p.ext, p.codec, p.late, now)
 }

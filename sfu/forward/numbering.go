@@ -20,12 +20,14 @@ const (
 // with another layer, behind packets that were left out and where the change is another. The last ones are kept: a request to send
 // again names a number of the leg, and the packet is in the layer's history under the publisher's number.
 type span struct {
-	layer  *Layer
-	id     uint32 // the layer's id when the span began: a layer that was bound anew answers no old request
-	ts     uint32 // leg's timestamp less publisher's
-	stamp  layer.Stamp
-	first  int64 // first extended number of the leg in this span
-	offset int64 // leg's number less publisher's
+	layer *Layer
+	id    uint32 // the layer's id when the span began: a layer that was bound anew answers no old request
+	ts    uint32 // leg's timestamp less publisher's
+	stamp layer.Stamp
+	// parameterSets marks a span of one inserted packet. Its ts is that packet's timestamp.
+	parameterSets bool
+	first         int64 // first extended number of the leg in this span
+	offset        int64 // leg's number less publisher's
 }
 
 // numbering gives the packets of a leg their numbers: without a break over changes of the layer and over packets that are left out
@@ -126,6 +128,19 @@ func (n *numbering) insert() int64 {
 	n.offset++
 	n.left = true
 	return n.highest
+}
+
+// insertParameterSets gives a number to parameter sets with the leg's timestamp ts, directly before the publisher's packet ext, which
+// must be beyond seen.
+func (n *numbering) insertParameterSets(ext int64, ts uint32) int64 {
+	if ext > n.seen+1 { // the missing packets belong before them
+		n.settle(n.seen + 1)
+	}
+	n.seen, n.highest = ext-1, ext-1+n.offset
+	n.push(n.highest + 1)
+	s := n.last(0)
+	s.parameterSets, s.ts = true, ts
+	return n.insert()
 }
 
 // settle begins a span at the publisher's number ext, if the offset has changed.

@@ -206,6 +206,10 @@ func (p *Pull) handlePacket(r *plain.Reader, now int64) {
 	if r.Require(known); !r.OK() {
 		return
 	}
+	if ext == parameterSetsNumber {
+		receiveParameterSets(l, packet)
+		return
+	}
 	t.peer.ext = ids
 	t.level(t.peer, &h, now)
 	if t.muted || !t.watched() {
@@ -234,6 +238,9 @@ func (p *Pull) handlePacket(r *plain.Reader, now int64) {
 	}
 	if t.codec != codec && codec != rtp.RED {
 		t.setCodec(codec)
+	}
+	if t.h264 != nil {
+		inspectH264(l, codec, b.Bytes(), &h)
 	}
 	for _, m := range t.mirrors {
 		m.packet(l, b.Bytes(), ext, late)

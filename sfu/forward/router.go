@@ -59,6 +59,12 @@ type Observer interface {
 	State(p *Peer, st transport.State)
 }
 
+// Warner is told of a property of a published stream that impairs its playback, once per track and property. It is called on the shard's
+// thread and must not block.
+type Warner interface {
+	Warn(t *Track, problem string)
+}
+
 // Config is what a Router is made of.
 type Config struct {
 	Observer Observer
@@ -68,6 +74,8 @@ type Config struct {
 	MaxHistory int
 	// Epoch is the NTP time at which the packet clock was zero.
 	Epoch uint64
+	// Warner may be nil.
+	Warner Warner
 }
 
 // Counters of a Router: monotonic, written by the shard's thread.
@@ -98,6 +106,8 @@ type Counters struct {
 	Late              uint64 `metric:"late_total" help:"Packets too old for the sequence number space of a subscriber's stream."`
 	Fillers           uint64 `metric:"fillers_total" help:"Empty packets sent in place of late packets that the subscriber does not need."`
 	Openings          uint64 `metric:"openings_total" help:"Subscriptions started from the key-frame cache."`
+	ParameterSets     uint64 `metric:"h264_parameter_sets_total" help:"Packets of cached H.264 parameter sets sent before key frames that came without them."`
+	H264Warnings      uint64 `metric:"h264_warnings_total" help:"Warnings about H.264 tracks with B-frames, without IDR frames or without parameter sets."`
 	Paced             uint64 `metric:"paced_total" help:"Packets delayed by the pacer."`
 	PacerDropped      uint64 `metric:"pacer_dropped_total" help:"Packets dropped because they would have waited too long in the pacer; the video then restarts."`
 	Probes            uint64 `metric:"probes_total" help:"Packets resent to probe for a higher bitrate."`
@@ -118,6 +128,7 @@ type Counters struct {
 // Router forwards for all sessions of a shard. It implements transport.Handler.
 type Router struct {
 	obs        Observer
+	warner     Warner
 	pool       *pktbuf.Pool
 	maxHistory int
 	epoch      uint64 // NTP time at which the packet clock was zero
@@ -156,6 +167,7 @@ func New(cfg Config) *Router {
 	}
 	r := &Router{
 		obs:        cfg.Observer,
+		warner:     cfg.Warner,
 		pool:       cfg.Pool,
 		maxHistory: cfg.MaxHistory,
 		epoch:      cfg.Epoch,
@@ -231,6 +243,9 @@ func (r *Router) RTP(s *transport.Session, b *pktbuf.Buf, h *rtp.Header, _ uint6
 		t.setCodec(codec)
 	}
 	t.level(p, h, now)
+	if t.h264 != nil {
+		inspectH264(l, codec, b.Bytes(), h)
+	}
 	if t.muted {
 		r.Counters.Muted++
 	}
@@ -275,7 +290,11 @@ func (l *Layer) take(b *pktbuf.Buf, h *rtp.Header, ext int64, codec rtp.Codec, l
 	if l.track.passThrough {
 		pkt.passThrough, pkt.info = true, opaqueInfo(h)
 	} else if l.track.kind == rtp.KindVideo {
-		pkt.info = l.parser.Parse(codec, pkt.dependency, pkt.content(), h.Marker)
+		if x := l.track.h264; x != nil && codec == rtp.H264 {
+			pkt.info = l.parser.ParseH264(pkt.dependency, pkt.content(), h.Marker, x.layers[l.index].startsKeyFrame)
+		} else {
+			pkt.info = l.parser.Parse(codec, pkt.dependency, pkt.content(), h.Marker)
+		}
 		if pkt.info.Key {
 			l.measure(now)
 		}

@@ -48,6 +48,8 @@ type TrackState struct {
 	Muted  bool
 	Live   bool
 	Layers []LayerState
+
+	parameterSets [][]byte // by layer, as STAP-A payloads; empty unless H.264 is inspected
 }
 
 // LayerState is the state of one stream of a track. The history stays behind.
@@ -137,6 +139,9 @@ func (s *TrackState) Code(c *plain.Coder) {
 			}
 		}
 	})
+	if !c.Before(12) && hasH264(s.Codecs) {
+		plain.List(c, &s.parameterSets, (*plain.Coder).Blob)
+	}
 	if len(s.Layers) == 0 || len(s.Layers) > MaxLayers {
 		c.Fail()
 	}
@@ -254,6 +259,9 @@ func (t *Track) State(now int64) TrackState {
 			Bound: l.bound, SSRC: l.ssrc, RTX: l.rtx, Reception: l.reception.AppendState(nil, now), Structure: l.parser.State(), Age: age(l.lastAt, now),
 			pixels: l.pixels, metered: l.meter.known, rate: l.meter.rate, mean: l.meter.mean,
 		})
+		if t.h264 != nil {
+			s.parameterSets = append(s.parameterSets, t.h264.layers[l.index].sets.appendPayload(nil))
+		}
 	}
 	return s
 }
@@ -268,6 +276,12 @@ func (p *Peer) RestoreTrack(s TrackState, cfg TrackConfig, now int64) (*Track, b
 	}
 	t.setCodec(s.Codec)
 	t.live = s.Live
+	if len(s.parameterSets) == len(t.layers) {
+		t.h264 = newH264Track(len(t.layers), nil)
+		for i, payload := range s.parameterSets {
+			t.h264.layers[i].sets.storePayload(payload)
+		}
+	}
 	for i, ls := range s.Layers {
 		if !ls.Bound {
 			continue

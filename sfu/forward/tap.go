@@ -15,6 +15,9 @@ type Tap struct {
 	layer   *Layer // nil: waits for a packet to start from
 	layerID uint32
 	waiting int64 // since when it waits for a key frame
+
+	inserted   int64 // packets of parameter sets, by which the sequence numbers are shifted
+	insertedAt int64 // the publisher's number of the packet after the last of them
 }
 
 // Tap begins to copy what the publisher sends into ring. A track has one tap at a time: another one ends the first.
@@ -84,12 +87,17 @@ func (x *Tap) take(from *Layer, ps []packet, now int64) {
 	}
 	for i := range ps {
 		p := &ps[i]
-		if !x.shows(from) {
+		starts := !x.shows(from)
+		if starts {
 			if !x.canStart(p, now) {
 				from.wantKey(now)
 				continue
 			}
 			x.layer, x.layerID, x.waiting = from, from.id, 0
+		}
+		sequence, key := p.ext, p.info.Key
+		if x.track.h264 != nil {
+			sequence, key = x.insertParameterSets(from, p, starts, now)
 		}
 		codec, data := p.codec, p.buf.Bytes()
 		if codec == rtp.RED && p.opusAt != 0 { // the header goes in front of the sound itself: the legs have had the packet
@@ -98,8 +106,8 @@ func (x *Tap) take(from *Layer, ps []packet, now int64) {
 			data = data[p.opusAt:]
 		}
 		x.ring.Put(&tap.Record{
-			Kind: tap.Packet, Codec: codec, Layer: uint8(from.index), Key: p.info.Key, Stream: from.id,
-			At: now, Sequence: p.ext, Data: data,
+			Kind: tap.Packet, Codec: codec, Layer: uint8(from.index), Key: key, Stream: from.id,
+			At: now, Sequence: sequence, Data: data,
 		})
 	}
 }

@@ -27,6 +27,10 @@ type TrackConfig struct {
 	Muted  bool
 	// PassThrough marks a double-encrypted track (RFC 8723). It has exactly one SSRC, and its legs must have the same.
 	PassThrough bool
+	// InspectH264 is for H.264 from encoders, which need not repeat their parameter sets; see h264.go. ParameterSets are the NAL units
+	// that the publisher sent out of band.
+	InspectH264   bool
+	ParameterSets [][]byte
 	// Speaker hears the track's audio levels, nil if nobody does; SpeakerID is what it knows the publisher by.
 	Speaker   Speakers
 	SpeakerID uint64
@@ -53,6 +57,8 @@ type Track struct {
 	live  bool
 
 	passThrough bool // see passthrough.go
+
+	h264 *h264Track // nil unless the track's H.264 is inspected
 
 	layers  []*Layer // lowest resolution first
 	legs    []*Leg
@@ -106,6 +112,9 @@ func (p *Peer) NewTrack(cfg TrackConfig) *Track {
 	}
 	for i := range n {
 		t.layers = append(t.layers, &Layer{peer: p, track: t, index: i})
+	}
+	if cfg.InspectH264 && hasH264(cfg.Codecs) {
+		t.h264 = newH264Track(n, cfg.ParameterSets)
 	}
 	t.demand = n - 1
 	p.tracks = append(p.tracks, t)

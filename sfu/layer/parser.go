@@ -69,15 +69,33 @@ func (p *Parser) Size() Size { return p.size }
 // Parse reads a packet as it comes in: the dependency descriptor, nil without one, the payload without padding, and the RTP marker.
 // What it cannot make sense of gives an Info that switches nothing and begins nothing.
 func (p *Parser) Parse(c rtp.Codec, dependency, payload []byte, marker bool) Info {
-	return p.parse(c, dependency, payload, marker, true)
+	return p.parse(c, dependency, payload, marker, true, detectKey)
 }
+
+// ParseH264 is Parse for a caller that knows whether a key frame starts with the packet.
+func (p *Parser) ParseH264(dependency, payload []byte, marker, key bool) Info {
+	hint := notKey
+	if key {
+		hint = isKey
+	}
+	return p.parse(rtp.H264, dependency, payload, marker, true, hint)
+}
+
+// keyHint is what the caller knows about a packet.
+type keyHint uint8
+
+const (
+	detectKey keyHint = iota
+	isKey
+	notKey
+)
 
 // Peek reads a packet that was parsed before, when it is sent again. It gives what a Stamp needs and learns nothing.
 func (p *Parser) Peek(c rtp.Codec, dependency, payload []byte, marker bool) Info {
-	return p.parse(c, dependency, payload, marker, false)
+	return p.parse(c, dependency, payload, marker, false, detectKey)
 }
 
-func (p *Parser) parse(c rtp.Codec, dependency, payload []byte, marker, learn bool) Info {
+func (p *Parser) parse(c rtp.Codec, dependency, payload []byte, marker, learn bool, hint keyHint) Info {
 	in := Info{marker: marker, End: marker, epoch: p.epoch}
 	var number uint16
 	width := uint8(0) // bits of number; 0: the frames have none
@@ -87,8 +105,8 @@ func (p *Parser) parse(c rtp.Codec, dependency, payload []byte, marker, learn bo
 	case rtp.VP9:
 		number, width = in.vp9(payload)
 	default:
-		in.Key = rtp.KeyFrame(c, payload)
-		if in.Key && c == rtp.H264 { // each slice of one looks like its beginning
+		in.Key = hint == isKey || hint == detectKey && rtp.KeyFrame(c, payload)
+		if in.Key && c == rtp.H264 && hint == detectKey { // each slice of one looks like its beginning
 			first := rtp.H264Parameters(payload)
 			p.parameters = p.parameters || first
 			in.Key = first || !p.parameters

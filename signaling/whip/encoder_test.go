@@ -111,10 +111,15 @@ func (w *world) connectEncoder(name string) *encoder {
 func (e *encoder) sendFrame(units ...[]byte) {
 	e.t.Helper()
 	e.frames++
+	e.sendFrameAt(e.frames*900, units...)
+}
+
+func (e *encoder) sendFrameAt(timestamp uint32, units ...[]byte) {
+	e.t.Helper()
 	for i, unit := range units {
 		e.sequence++
 		header, err := (&rtp.Header{
-			Version: 2, Marker: i == len(units)-1, PayloadType: 106, SequenceNumber: uint16(e.sequence), Timestamp: e.frames * 900, SSRC: 7,
+			Version: 2, Marker: i == len(units)-1, PayloadType: 106, SequenceNumber: uint16(e.sequence), Timestamp: timestamp, SSRC: 7,
 		}).Marshal()
 		if err != nil {
 			e.t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/sfu/transport/transporttest"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -39,6 +40,8 @@ type world struct {
 	host   string
 	web    *httptest.Server
 	log    logBuffer
+
+	recordings string // directory
 }
 
 // logBuffer collects the log of the handler and the media node.
@@ -69,11 +72,16 @@ func newWorld(t *testing.T, change func(*Config, *signaling.Config)) *world {
 		change(&door, &cfg)
 	}
 	log := slog.New(slog.NewTextHandler(&w.log, nil))
-	var err error
+	w.recordings = t.TempDir()
+	recorder, err := record.New(record.Config{Directory: w.recordings, MinFree: 1}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = recorder.Close() })
 	if w.svc, err = signaling.New(cfg, nil); err != nil {
 		t.Fatal(err)
 	}
-	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc, Secret: transporttest.UfragKey(t)}, log); err != nil {
+	if w.node, err = sfu.NewNode(sfu.Config{Listen: netip.MustParseAddrPort("127.0.0.1:0"), Observer: w.svc, Recorder: recorder, Secret: transporttest.UfragKey(t)}, log); err != nil {
 		t.Fatal(err)
 	}
 	media.Node = w.node

@@ -3,6 +3,7 @@ package container
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/sotto-edge/sotto/internal/bits"
 	"github.com/sotto-edge/sotto/internal/rtp"
@@ -12,6 +13,7 @@ import (
 const (
 	nalSlice = 1
 	nalIDR   = 5
+	nalSEI   = 6
 	nalSPS   = 7
 	nalPPS   = 8
 	nalAUD   = 9
@@ -19,6 +21,7 @@ const (
 	nalFUA   = 28
 
 	maxParameterSet = 1024
+	maxPPS          = 16
 )
 
 // h264 puts H.264 pictures together (RFC 6184, packetization mode 1): NAL units with their lengths in front, as a file holds them.
@@ -28,12 +31,15 @@ type h264 struct {
 	at  int  // where its length stands
 
 	key, slice, doubtful bool
-	sps, pps             []byte // the last ones seen; they stay
-	width, height        int    // by sps
+	other                bool     // the access unit has a NAL unit that is not a parameter set, SEI or delimiter
+	sps                  []byte   // the last one seen
+	pps                  [][]byte // the last one of each id, oldest first
+	width, height        int      // by sps
 }
 
 func (h *h264) reset() {
 	h.buf, h.fua, h.key, h.slice, h.doubtful = h.buf[:0], false, false, false, false
+	h.other = false
 }
 
 // starts is certain only for what stands first in a picture that can be begun with.
@@ -47,11 +53,13 @@ func (h *h264) starts(b []byte) bool {
 	return leads(b)
 }
 
-// leads says whether a NAL unit is a parameter set, a delimiter, or the first slice of an IDR picture.
+// leads reports whether a NAL unit is an SPS, a delimiter, a recovery point, or the first slice of an IDR frame.
 func leads(b []byte) bool {
 	switch b[0] & 0x1f {
 	case nalSPS, nalAUD:
 		return true
+	case nalSEI:
+		return rtp.NewH264Unit(b).IsRecoveryPoint()
 	case nalIDR:
 		return len(b) > 1 && b[1]&0x80 != 0 // first_mb_in_slice is 0
 	}
@@ -111,7 +119,11 @@ func (h *h264) unit(b []byte) {
 
 // look reads what matters of a NAL unit.
 func (h *h264) look(b []byte) {
-	switch b[0] & 0x1f {
+	kind := b[0] & 0x1f
+	h.other = h.other || kind < nalSEI || kind > nalAUD
+	switch kind {
+	case nalSEI: // a stream with intra refresh or open GOPs has no later IDR frames
+		h.key = h.key || rtp.NewH264Unit(b).IsRecoveryPoint()
 	case nalSPS:
 		if len(b) > maxParameterSet || bytes.Equal(b, h.sps) {
 			return
@@ -124,7 +136,10 @@ func (h *h264) look(b []byte) {
 		h.sps, h.width, h.height = bytes.Clone(b), w, ht
 	case nalPPS:
 		if len(b) <= maxParameterSet {
-			h.pps = append(h.pps[:0], b...)
+			if i := h.findPPS(rtp.NewH264Unit(b).PPSID()); i >= 0 {
+				h.pps = slices.Delete(h.pps, i, i+1)
+			}
+			h.pps = append(h.pps[max(0, len(h.pps)-maxPPS+1):], bytes.Clone(b))
 		}
 	case nalIDR:
 		h.key = true
@@ -148,14 +163,17 @@ func (h *h264) plausible(b []byte) bool {
 	if r.Short || kind > 9 || b[0]&0x1f == nalIDR && kind%5 != 2 && kind%5 != 4 {
 		return false
 	}
-	if len(h.pps) < 2 {
-		return true
-	}
-	known := bits.Reader{B: h.pps[1:]}
-	return set == known.UE()
+	return len(h.pps) == 0 || h.findPPS(set) >= 0
+}
+
+func (h *h264) findPPS(id uint32) int {
+	return slices.IndexFunc(h.pps, func(b []byte) bool { return rtp.NewH264Unit(b).PPSID() == id })
 }
 
 func (h *h264) picture() (Picture, bool) {
+	if !h.fua && !h.other && !h.doubtful { // some encoders give parameter sets a timestamp or marker of their own
+		return Picture{}, true
+	}
 	if h.fua || !h.slice {
 		return Picture{}, false
 	}
@@ -167,13 +185,15 @@ func (h *h264) picture() (Picture, bool) {
 		return Picture{}, false // nobody can decode it
 	}
 	p.Key, p.Width, p.Height = true, h.width, h.height
-	// AVCDecoderConfigurationRecord (ISO/IEC 14496-15 §5.3.3.1): lengths of four bytes, one set of each kind.
+	// AVCDecoderConfigurationRecord (ISO/IEC 14496-15 §5.3.3.1): lengths of four bytes, one SPS and every PPS.
 	p.Private = append([]byte{1}, h.sps[1:4]...)
 	p.Private = append(p.Private, 0xff, 0xe1)
 	p.Private = binary.BigEndian.AppendUint16(p.Private, uint16(len(h.sps)))
 	p.Private = append(p.Private, h.sps...)
-	p.Private = append(p.Private, 1)
-	p.Private = binary.BigEndian.AppendUint16(p.Private, uint16(len(h.pps)))
-	p.Private = append(p.Private, h.pps...)
+	p.Private = append(p.Private, byte(len(h.pps)))
+	for _, pps := range h.pps {
+		p.Private = binary.BigEndian.AppendUint16(p.Private, uint16(len(pps)))
+		p.Private = append(p.Private, pps...)
+	}
 	return p, true
 }

@@ -13,6 +13,7 @@ const (
 	clusterSpan = 1000    // ms: a cluster is written at the latest after this, so that a cut loses no more
 	clusterSize = 1 << 20 // bytes: and at this size
 	maxPicture  = 8 << 20 // bytes
+	maxReorder  = 2000    // ms by which a B-frame may precede the frames before it
 	maxCues     = 4096    // more are thinned out: one every few seconds finds any place
 )
 
@@ -54,6 +55,8 @@ type Matroska struct {
 	cues    []cue
 	spacing int64 // ms between cues
 	closed  bool
+
+	reorders bool // the codec has B-frames
 }
 
 type cue struct{ at, place int64 }
@@ -76,7 +79,7 @@ func NewMatroska(w io.WriterAt, cfg VideoConfig) (*Matroska, error) {
 	default:
 		return nil, fmt.Errorf("container: no Matroska mapping for %v", cfg.Codec)
 	}
-	m := &Matroska{out: sink{w: w}, spacing: 1}
+	m := &Matroska{out: sink{w: w}, spacing: 1, reorders: cfg.Codec == rtp.H264}
 
 	head := appendUint(nil, idEBMLVersion, 1)
 	head = appendUint(head, idEBMLReadVersion, 1)
@@ -136,8 +139,8 @@ func (m *Matroska) Duration() int64 {
 	return (m.last + m.step) * 1e6
 }
 
-// Write adds a picture that is to be shown at the given time since the start of the file, in nanoseconds. Times do not go back:
-// one that would is set right. After an error the pictures of the cluster that could not be written are missing, and the next
+// Write adds a picture that is to be shown at the given time since the start of the file, in nanoseconds. An earlier time than
+// that of a previous frame is kept for a B-frame, and otherwise moved forward. After an error the pictures of the cluster that could not be written are missing, and the next
 // one has to be a key frame.
 func (m *Matroska) Write(at int64, key bool, picture []byte) error {
 	if m.closed {
@@ -147,7 +150,8 @@ func (m *Matroska) Write(at int64, key bool, picture []byte) error {
 		return fmt.Errorf("%w: frame of %d bytes", ErrTooLarge, len(picture))
 	}
 	ms := max(0, (at+5e5)/1e6)
-	if m.any {
+	reordered := m.reorders && m.any && !key && ms < m.last && m.last-ms <= maxReorder
+	if m.any && !reordered {
 		ms = max(ms, m.last+1)
 	}
 	if len(m.cluster) > 0 && (key || ms-m.base >= clusterSpan || len(m.cluster) >= clusterSize) {
@@ -159,10 +163,13 @@ func (m *Matroska) Write(at int64, key bool, picture []byte) error {
 		m.base, m.keyed = ms, key
 		m.cluster = appendUint(m.cluster, idTimestamp, uint64(ms))
 	}
-	if m.any {
+	switch {
+	case reordered:
+		m.step = min(m.step, m.last-ms)
+	case m.any:
 		m.step = min(ms-m.last, clusterSpan)
 	}
-	m.last, m.any = ms, true
+	m.last, m.any = max(m.last, ms), true
 
 	m.cluster = appendSize(appendID(m.cluster, idSimpleBlock), uint64(4+len(picture)))
 	m.cluster = append(m.cluster, 0x81) // track 1

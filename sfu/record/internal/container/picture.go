@@ -23,7 +23,7 @@ type codec interface {
 	add(payload []byte) bool
 	// decrypt replaces what was added by its plaintext; false if that fails.
 	decrypt(DecryptFunc) bool
-	// picture puts together what was added; false if something is missing.
+	// picture puts together what was added; false if something is missing. Data is nil if there is no frame.
 	picture() (Picture, bool)
 }
 
@@ -121,6 +121,9 @@ func (d *Depacketizer) finish() {
 	if !ok {
 		d.Malformed++
 		d.drop()
+		return
+	}
+	if p.Data == nil {
 		return
 	}
 	if d.waiting && !p.Key {
