@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { credentials, merge, serversOf } from './whep';
+import { credentials, merge, serversOf, withStereo } from './whep';
 
 test('ICE servers are read from Link headers', () => {
   expect(serversOf('')).toEqual([]);
@@ -20,4 +20,11 @@ test('a restart takes the credentials of the offer and puts those of the server 
   const merged = 'v=0\r\nm=video 9 x 96\r\na=ice-ufrag:3\r\na=ice-pwd:4\r\na=candidate:1 1 udp 1 198.18.0.2 1 typ host\r\na=end-of-candidates\r\nm=audio 9 x 111\r\na=ice-ufrag:3\r\na=ice-pwd:4\r\n';
   expect(merge(answer, fragment)).toBe(merged);
   expect(merge(merged, fragment)).toBe(merged);
+});
+
+test('the offer asks for stereo in every audio m-section', () => {
+  const video = 'm=video 9 UDP/TLS/RTP/SAVPF 111\r\na=rtpmap:111 VP9/90000\r\na=fmtp:111 profile-id=0\r\n';
+  const audio = (parameters: string) => `m=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=rtpmap:111 opus/48000/2\r\na=fmtp:111 ${parameters}\r\n`;
+  const { sdp } = withStereo({ type: 'offer', sdp: `v=0\r\n${video}${audio('minptime=10')}${audio('stereo=1;useinbandfec=1')}` });
+  expect(sdp).toBe(`v=0\r\n${video}${audio('minptime=10;stereo=1')}${audio('stereo=1;useinbandfec=1')}`);
 });

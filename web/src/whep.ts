@@ -48,7 +48,7 @@ export class Whep {
 
   /** Makes the session. */
   async open(endpoint: string): Promise<void> {
-    const offer = await this.pc.createOffer();
+    const offer = withStereo(await this.pc.createOffer());
     const response = await this.ask('POST', endpoint, offer.sdp, typeOffer);
     this.answer = await response.text();
     this.url = new URL(response.headers.get('Location') ?? '', new URL(endpoint, location.href)).href;
@@ -64,7 +64,7 @@ export class Whep {
 
   /** New ICE credentials on both sides (RFC 9725 §4.3.2): the media goes on by whatever path there is now. */
   async restart(): Promise<void> {
-    const offer = await this.pc.createOffer({ iceRestart: true });
+    const offer = withStereo(await this.pc.createOffer({ iceRestart: true }));
     const response = await this.ask('PATCH', this.url, credentials(offer.sdp ?? ''), typeFragment, { 'If-Match': '*' });
     const fragment = await response.text();
     if (this.pc.signalingState === 'closed') return;
@@ -104,6 +104,16 @@ export class Whep {
     const wait = Number(response.headers.get('Retry-After') ?? 0) * 1000;
     throw new Failure(problem?.code ?? (response.status >= 502 ? 'network' : 'internal'), `status ${response.status}`, wait || 0);
   }
+}
+
+/** The offer with stereo=1 on every Opus format (RFC 7587 §6.1). Without it Chromium decodes to mono. */
+export function withStereo(offer: RTCSessionDescriptionInit): RTCSessionDescriptionInit {
+  const sdp = (offer.sdp ?? '').split(/(?=^m=)/m).map((section) => {
+    const type = /^a=rtpmap:(\d+) opus\//im.exec(section)?.[1];
+    if (type === undefined) return section;
+    return section.replace(new RegExp(`^a=fmtp:${type} .*`, 'm'), (line) => (/[ ;]stereo=/.test(line) ? line : `${line};stereo=1`));
+  }).join('');
+  return { type: offer.type, sdp };
 }
 
 /** The ICE credentials of a description, as a fragment. */
