@@ -8,8 +8,9 @@ import (
 )
 
 type configCommand struct {
-	Print configPrint `cmd:"" default:"1" help:"Print the annotated configuration with its defaults."`
-	Check configCheck `cmd:"" help:"Validate a configuration file and report errors with line numbers."`
+	Print  configPrint  `cmd:"" default:"1" help:"Print the annotated configuration with its defaults."`
+	Check  configCheck  `cmd:"" help:"Validate a configuration file and report errors with line numbers."`
+	Import configImport `cmd:"" help:"Convert coturn's turnserver.conf, and list the options that cannot be carried over."`
 }
 
 type configPrint struct{}
@@ -26,7 +27,7 @@ type configCheck struct {
 
 // Run validates the file.
 func (c configCheck) Run(env environment) error {
-	_, err := config.LoadFile(c.File)
+	cfg, err := config.LoadFile(c.File)
 	var invalid *config.Invalid
 	if errors.As(err, &invalid) {
 		fmt.Fprintln(env.err, err)
@@ -34,6 +35,9 @@ func (c configCheck) Run(env environment) error {
 	}
 	if err != nil {
 		return err
+	}
+	for _, w := range cfg.TURN.Warnings() {
+		fmt.Fprintf(env.err, "%s: warning: %s: %s\n", c.File, w.Key, w.What)
 	}
 	fmt.Fprintf(env.out, "%s is valid\n", c.File)
 	return nil

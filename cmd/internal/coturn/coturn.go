@@ -1,0 +1,105 @@
+// Package coturn converts coturn's turnserver.conf to a Sotto configuration.
+//
+// Call [Convert]. It guarantees that:
+//   - every option is either carried over or named in a [Note];
+//   - notes and errors never repeat a password or a secret;
+//   - it reads no other file and resolves no host name.
+package coturn
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// Kind says what became of an option.
+type Kind string
+
+// The kinds of notes.
+const (
+	NotCarriedOver Kind = "not carried over"
+	Differs        Kind = "differs"
+	NotNeeded      Kind = "not needed"
+)
+
+// Note describes an option that has no exact equivalent.
+type Note struct {
+	Line   int // 0: the note is about a default of coturn
+	Option string
+	Kind   Kind
+	Reason string
+}
+
+// Format returns the note as one line that starts with the name of the file.
+func (n Note) Format(file string) string {
+	if n.Line > 0 {
+		file = fmt.Sprintf("%s:%d", file, n.Line)
+	}
+	return fmt.Sprintf("%s: %s: %s: %s", file, n.Option, n.Kind, n.Reason)
+}
+
+// Result is a converted configuration.
+type Result struct {
+	TOML  string
+	Notes []Note // in the order of their lines
+}
+
+// Limits that keep the result, and the report on a file of another format, small.
+const (
+	maxOptions  = 10000
+	maxNetworks = 4096
+)
+
+// Convert converts a file. name is used in errors, which have one line for each invalid value.
+func Convert(name string, file []byte) (Result, error) {
+	options, err := parse(file)
+	if err == nil && len(options) > maxOptions {
+		err = fmt.Errorf("the file has more than %d options", maxOptions)
+	}
+	if err == nil && !slices.ContainsFunc(options, isKnown) {
+		err = errors.New("the file sets no coturn option")
+	}
+	if err != nil {
+		return Result{}, fmt.Errorf("%s: %w", name, err)
+	}
+	s := &settings{numbers: map[string]int{}, flags: map[string]bool{}, texts: map[string]string{}, lines: map[string]int{}}
+	var errs []error
+	for _, o := range options {
+		if err := s.read(o); err != nil {
+			errs = append(errs, fmt.Errorf("%s:%d: %s: %w", name, o.line, o.name, err))
+		}
+	}
+	if len(errs) > 0 {
+		return Result{}, errors.Join(errs...)
+	}
+	document, err := s.write()
+	if err != nil {
+		return Result{}, fmt.Errorf("%s: %w", name, err)
+	}
+	slices.SortStableFunc(s.notes, func(a, b Note) int { return cmp.Compare(a.Line, b.Line) })
+	return Result{TOML: document, Notes: s.notes}, nil
+}
+
+// settings is what coturn would run with. Of an option that takes one value, the last line counts.
+type settings struct {
+	numbers map[string]int
+	flags   map[string]bool
+	texts   map[string]string
+	lines   map[string]int // the last line of each option
+
+	listen, relay, private []netip.Addr // private: the local halves of external-ip
+	public                 []string
+	auxiliary, alternates  []string
+	allow, deny            []netip.Prefix
+	users                  []option
+	secrets                []string
+
+	notes []Note
+}
+
+// note adds a note on the latest line of an option.
+func (s *settings) note(name string, kind Kind, format string, args ...any) {
+	s.notes = append(s.notes, Note{Line: s.lines[name], Option: name, Kind: kind, Reason: fmt.Sprintf(format, args...)})
+}

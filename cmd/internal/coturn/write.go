@@ -1,0 +1,267 @@
+package coturn
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Bounds of turn.allocations, which cannot be unlimited.
+const (
+	defaultAllocations = 10000
+	maxAllocations     = 1 << 20
+)
+
+// write returns the TOML file, and adds the notes that depend on several options.
+func (s *settings) write() (string, error) {
+	if on, set := s.flags["dtls"]; set && !on {
+		s.flags["no-dtls"] = true
+	}
+	d := new(document)
+	d.WriteString("# Converted from coturn. Run it with `sotto turn -config FILE`; `sotto config` lists all keys.\n")
+	d.beginTable("turn")
+	d.set("enabled", true)
+	if err := s.writeListeners(d); err != nil {
+		return "", err
+	}
+	if err := s.writeRelayAddresses(d); err != nil {
+		return "", err
+	}
+	s.writeCredentials(d)
+	s.writeLimits(d)
+	s.writePeers(d)
+	if len(s.public) > 0 {
+		d.beginTable("media")
+		setList(d, "public_addresses", s.public)
+	}
+	if s.servesTLS() {
+		d.beginTable("tls")
+		for _, file := range [][2]string{{"cert", "cert_file"}, {"pkey", "key_file"}} {
+			d.set(file[1], s.texts[file[0]])
+			if !path.IsAbs(s.texts[file[0]]) {
+				s.note(file[0], Differs, "a relative path starts at the working directory; make tls.%s absolute", file[1])
+			}
+		}
+	}
+	if s.flags["verbose"] || s.flags["Verbose"] {
+		d.beginTable("log")
+		d.set("level", "debug")
+	}
+	return d.String(), nil
+}
+
+// servesTLS reports whether coturn would serve TLS or DTLS, which it does only with a certificate.
+func (s *settings) servesTLS() bool {
+	return s.texts["cert"] != "" && s.texts["pkey"] != "" && (!s.flags["no-tls"] || !s.flags["no-dtls"])
+}
+
+func (s *settings) writeListeners(d *document) error {
+	plainPort, tlsPort := cmp.Or(s.numbers["listening-port"], 3478), cmp.Or(s.numbers["tls-listening-port"], 5349)
+	var disabled []string
+	for _, transport := range []string{"udp", "tcp", "tls", "dtls"} {
+		if s.flags["no-"+transport] || transport == "dtls" && s.servesTLS() && plainPort == tlsPort && !s.flags["no-udp"] {
+			disabled = append(disabled, transport)
+		}
+	}
+	if s.flags["no-udp"] && s.flags["no-tcp"] && !s.servesTLS() {
+		return errors.New("no-udp and no-tcp leave no transport, because TLS is off or has no cert and pkey")
+	}
+
+	plain, secure := s.listListenAddresses(plainPort), s.listListenAddresses(tlsPort)
+	for _, a := range s.auxiliary {
+		plain = appendNew(plain, a)
+	}
+	if !s.servesTLS() {
+		secure = []string{""}
+		for _, name := range []string{"cert", "pkey", "tls-listening-port"} {
+			if s.lines[name] > 0 {
+				s.note(name, NotNeeded, "TLS and DTLS are off: they are disabled, or cert or pkey is missing")
+			}
+		}
+	}
+	detect := s.servesTLS() && !s.flags["no-tls"] && !s.flags["no-tcp"]
+	if detect && plainPort == tlsPort {
+		secure = []string{""}
+	}
+	d.set("listen", plain[0])
+	setList(d, "additional_listen", plain[1:])
+	d.set("tls_listen", secure[0])
+	setList(d, "additional_tls_listen", secure[1:])
+	if detect {
+		d.set("detect_tls", true)
+	}
+	switch {
+	case !s.servesTLS() || s.flags["no-dtls"]:
+	case plainPort == tlsPort && (detect || !s.flags["no-udp"]):
+		s.note("tls-listening-port", Differs, "DTLS is off, because it needs a port other than listening-port")
+	case !s.flags["no-udp"]:
+		s.note("tls-listening-port", Differs, "UDP port %d takes only DTLS, and UDP port %d only plain TURN", tlsPort, plainPort)
+	}
+	d.set("shared_ports", false)
+	setList(d, "disable_transports", disabled)
+	if s.flags["no-tcp-relay"] {
+		d.set("disable_tcp_relay", true)
+	}
+	setList(d, "alternate_servers", s.alternates)
+	return nil
+}
+
+// listListenAddresses returns at least one listen address, and none that another one includes.
+func (s *settings) listListenAddresses(port int) (out []string) {
+	if len(s.listen) == 0 || slices.Contains(s.listen, netip.IPv6Unspecified()) {
+		return []string{":" + strconv.Itoa(port)}
+	}
+	allIPv4 := slices.Contains(s.listen, netip.IPv4Unspecified())
+	for _, a := range s.listen {
+		if a.Is6() || a.IsUnspecified() || !allIPv4 {
+			out = append(out, net.JoinHostPort(a.String(), strconv.Itoa(port)))
+		}
+	}
+	return out
+}
+
+func (s *settings) writeRelayAddresses(d *document) error {
+	// Without relay-ip, coturn relays from the addresses that it listens on.
+	listening := slices.DeleteFunc(slices.Clone(s.listen), func(a netip.Addr) bool { return !a.IsGlobalUnicast() || len(s.relay) > 0 })
+	var relay []netip.Addr
+	for _, a := range slices.Concat(s.private, s.relay, listening) {
+		if !hasFamily(relay, a) && !a.IsUnspecified() && !a.IsMulticast() {
+			relay = append(relay, a)
+		}
+	}
+	setList(d, "relay_addresses", relay)
+	first, last := cmp.Or(s.numbers["min-port"], 49152), cmp.Or(s.numbers["max-port"], 65535)
+	if first > last {
+		return fmt.Errorf("min-port %d is above max-port %d", first, last)
+	}
+	d.set("first_port", first)
+	d.set("last_port", last)
+	if s.flags["keep-address-family"] {
+		d.set("default_address_family", "client")
+	} else if family := s.texts["allocation-default-address-family"]; family != "" {
+		d.set("default_address_family", family)
+	}
+	return nil
+}
+
+func (s *settings) writeCredentials(d *document) {
+	if realm := s.texts["realm"]; realm != "" {
+		d.set("realm", realm)
+	} else {
+		s.note("realm", Differs, `it is not set, so the realm is "sotto"; hashed users need the realm that their keys were made with`)
+	}
+	var users []string
+	for _, u := range s.users {
+		if s.flags["use-auth-secret"] || s.lines["static-auth-secret"] > 0 {
+			s.lines["user"] = u.line
+			s.note("user", NotCarriedOver, "coturn ignores users when it has a shared secret; add the user to turn.users if you want both")
+		} else {
+			users = append(users, u.text)
+		}
+	}
+	setList(d, "users", users)
+	setList(d, "secrets", s.secrets)
+	if len(users)+len(s.secrets) == 0 {
+		s.note("credentials", Differs, "none were carried over, so clients are refused until you set turn.users or turn.secrets")
+	}
+}
+
+func (s *settings) writeLimits(d *document) {
+	total := min(cmp.Or(s.numbers["total-quota"], defaultAllocations), maxAllocations)
+	if total != s.numbers["total-quota"] {
+		s.note("total-quota", Differs, "allocations cannot be unlimited; turn.allocations is %d", total)
+	}
+	perUser := min(s.numbers["user-quota"], total)
+	d.set("allocations", total)
+	d.set("user_allocations", cmp.Or(perUser, total))
+	// coturn limits each direction, Sotto their sum.
+	if n := s.numbers["max-bps"]; n > 0 {
+		limit := 2 * n * max(perUser, 1)
+		d.set("user_bytes_per_second", limit)
+		s.note("max-bps", Differs, "the limit is %d bytes/s per user, for all allocations and both directions together", limit)
+	}
+	if n := s.numbers["bps-capacity"]; n > 0 {
+		d.set("total_bytes_per_second", 2*n)
+		s.note("bps-capacity", Differs, "the limit is %d bytes/s for both directions together, and applies to traffic, not to reservations", 2*n)
+	}
+}
+
+func (s *settings) writePeers(d *document) {
+	// In coturn an allowed range beats every denied one; in Sotto only a wider one.
+	deny := slices.DeleteFunc(slices.Clone(s.deny), func(p netip.Prefix) bool { return covers(s.allow, p) })
+	allow := s.allow
+	if s.flags["allow-loopback-peers"] {
+		for _, p := range []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")} {
+			if !covers(deny, p) {
+				allow = appendNew(allow, p)
+			}
+		}
+	}
+	d.set("allow_overrides_deny", true)
+	setList(d, "allow_peers", allow)
+	setList(d, "deny_peers", deny)
+
+	var closed []string
+	for _, private := range []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"} {
+		if p := netip.MustParsePrefix(private); !covers(s.deny, p) && !covers(s.allow, p) {
+			closed = append(closed, private)
+		}
+	}
+	if len(closed) > 0 {
+		s.note("private peers", Differs, "Sotto refuses %s by default; add the peers that you need to turn.allow_peers", strings.Join(closed, ", "))
+	}
+}
+
+// covers reports whether one of the networks contains all of p.
+func covers(networks []netip.Prefix, p netip.Prefix) bool {
+	return slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Bits() <= p.Bits() && n.Contains(p.Addr()) })
+}
+
+// document is a TOML file that is being written.
+type document struct{ strings.Builder }
+
+func (d *document) beginTable(name string) { fmt.Fprintf(d, "\n[%s]\n", name) }
+
+// set writes a string, a number or a boolean.
+func (d *document) set(key string, value any) {
+	if text, ok := value.(string); ok {
+		value = quote(text)
+	}
+	fmt.Fprintf(d, "%s = %v\n", key, value)
+}
+
+// setList writes a list of strings, unless it is empty.
+func setList[T any](d *document, key string, values []T) {
+	items := make([]string, len(values))
+	for i, v := range values {
+		items[i] = quote(fmt.Sprint(v))
+	}
+	switch {
+	case len(items) > 2:
+		fmt.Fprintf(d, "%s = [\n  %s,\n]\n", key, strings.Join(items, ",\n  "))
+	case len(items) > 0:
+		fmt.Fprintf(d, "%s = [%s]\n", key, strings.Join(items, ", "))
+	}
+}
+
+// quote returns a TOML basic string.
+func quote(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		switch {
+		case r == '"' || r == '\\':
+			b.WriteString(`\` + string(r))
+		case r < 0x20 || r == 0x7F:
+			fmt.Fprintf(&b, `\u%04X`, r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return `"` + b.String() + `"`
+}
