@@ -30,6 +30,7 @@ type environment struct {
 // commands is the root of the command line.
 type commands struct {
 	Serve     serveCommand     `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
+	TURN      turnOnlyCommand  `cmd:"" name:"turn" help:"Run only the TURN relay, with no other port open."`
 	Bench     bench.Commands   `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
 	KMS       kmsCommand       `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
 	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
@@ -39,7 +40,7 @@ type commands struct {
 	Migrate   migrateCommand   `cmd:"" help:"Move the databases of a stopped appliance and its services from SQLite to the PostgreSQL databases in its configuration."`
 	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
-	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, or validate a file."`
+	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
 	Version   versionCommand   `cmd:"" help:"Print the version."`
 }
 

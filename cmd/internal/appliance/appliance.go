@@ -372,6 +372,11 @@ func (a *appliance) reload() {
 		a.log.Error("configuration not reloaded", "err", err)
 		return
 	}
+	applyCredentials, err := a.meetings.relay.prepareCredentials(cfg.TURN, a.dir)
+	if err != nil {
+		a.log.Error("configuration not reloaded", "err", err)
+		return
+	}
 	if err := a.cert.Reload(certFiles(cfg.TLS)); err != nil {
 		a.log.Error("configuration not reloaded", "err", err)
 		return
@@ -380,9 +385,10 @@ func (a *appliance) reload() {
 		a.log.Error("configuration not reloaded", "err", err)
 		return
 	}
+	applyCredentials()
 	a.log.Info("configuration reloaded")
 	a.meetings.activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
-	if keys := config.NeedsRestart(a.cfg.Static, cfg.Static); len(keys) > 0 {
+	if keys := listRestartKeys(a.cfg.Static, cfg.Static); len(keys) > 0 {
 		a.log.Warn("some changes need a restart", "keys", keys)
 	}
 }

@@ -175,7 +175,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		NoData:        !cfg.Media.Data,
 		Beside:        cfg.TURN.Enabled || cfg.Media.TCP,
 		StreamPort:    streamPort,
-		Relay:         cfg.TURN.Enabled && cfg.TURN.SharedPorts,
+		Relay:         cfg.TURN.Enabled && cfg.TURN.SharedPorts && cfg.TURN.Serves("udp"),
 		Shards:        cfg.Media.Shards,
 		Steering:      m.steering.open,
 		ReceiveBuffer: cfg.Media.ReceiveBuffer, SendBuffer: cfg.Media.SendBuffer,

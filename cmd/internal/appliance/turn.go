@@ -85,7 +85,7 @@ func (r *turnServer) loadCredentials(seed token.Seed) error {
 			return fmt.Errorf("turn.realms: %s: %w", x.Name, err)
 		}
 		r.realms = append(r.realms, turn.Realm{
-			Auth: authority, Peers: policy.NewPeers(parsePrefixes(x.AllowPeers), parsePrefixes(x.DenyPeers)), Serves: x.Serves,
+			Auth: authority, Peers: newPeerPolicy(r.cfg.TURNAccess, x.AllowPeers, x.DenyPeers), Serves: x.Serves,
 			Limits: turn.Limits{
 				Allocations: x.Allocations, UserAllocations: x.UserAllocations, UserBytes: float64(x.UserBytes), RealmBytes: float64(x.TotalBytes),
 			},
@@ -121,6 +121,9 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 	if r.engine.Degraded != nil {
 		r.log.Warn("TURN kernel offload is unavailable or incomplete", "engine", r.engine.offloader.Engine(), "err", oneLine(r.engine.Degraded))
 	}
+	for _, w := range r.cfg.Warnings() {
+		r.log.Warn("configuration warning", "key", w.Key, "problem", w.What)
+	}
 	tc := r.newServerConfig()
 	listeners := &turnListenerSet{cfg: r.cfg, log: r.log, cert: cert, sockets: r.sockets, engine: &r.engine}
 	r.network = turnNetwork{cfg: cfg, log: r.log, public: r.public, node: node, listeners: listeners, policies: []*policy.Peers{tc.Peers}}
@@ -141,13 +144,12 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 	tc.Relay4, tc.Relay6, tc.Public4, tc.Public6 = addrs.Relay4, addrs.Relay6, addrs.Public4, addrs.Public6
 	tc.Sockets, tc.Listeners = d.sockets, d.listeners
 	tc.Guard = r.openFilter(cfg, d.listUDPAddresses(), node)
-	if r.cfg.SharedPorts && node != nil {
+	if r.cfg.SharedPorts && node != nil && r.cfg.Serves("udp") {
 		tc.Sockets = append(tc.Sockets, r.engine.share(node.RelayPort()))
 	}
 	if r.cfg.SharedPorts && port != nil {
 		listeners.ports.https = publicHTTPSPort(cfg, port)
-		tc.Listeners = append(tc.Listeners,
-			turn.Listener{Listener: port.TURN, Transport: turn.TCP}, turn.Listener{Listener: port.TURNTLS, Transport: turn.TLS})
+		tc.Listeners = append(tc.Listeners, listSharedListeners(r.cfg.TURNAccess, port)...)
 	}
 	if node != nil {
 		tc.Media = mediaPort{node}
@@ -172,10 +174,11 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 // newServerConfig returns the server's configuration, except for its addresses and sockets.
 func (r *turnServer) newServerConfig() turn.Config {
 	tc := turn.Config{
-		Auth: r.authority, Realms: r.realms, Peers: policy.NewPeers(parsePrefixes(r.cfg.AllowPeers), parsePrefixes(r.cfg.DenyPeers)),
+		Auth: r.authority, Realms: r.realms, Peers: newPeerPolicy(r.cfg.TURNAccess, r.cfg.AllowPeers, r.cfg.DenyPeers),
 		Sources:   policy.NewSources(parsePrefixes(r.cfg.AllowSources), parsePrefixes(r.cfg.DenySources)),
 		FirstPort: uint16(r.cfg.FirstPort), LastPort: uint16(r.cfg.LastPort), DefaultFamily: chooseDefaultFamily(r.cfg.DefaultAddressFamily),
 		Offloader: r.engine.offloader, ListenPeers: r.engine.listenPeers(), Log: r.log.With("for", "turn"), Allocated: r.allocated,
+		DisableTCPRelay: r.cfg.DisableTCPRelay,
 		Limits: turn.Limits{
 			Allocations: r.cfg.Allocations, UserAllocations: r.cfg.UserAllocations,
 			UserBytes: float64(r.cfg.UserBytes), RealmBytes: float64(r.cfg.TotalBytes),
@@ -192,7 +195,7 @@ func (r *turnServer) newServerConfig() turn.Config {
 // openFilter starts the eBPF packet filter if the kernel relays. Without it the server enforces the
 // same limits, at a higher cost.
 func (r *turnServer) openFilter(cfg config.Config, ports []netip.AddrPort, node *sfu.Node) turn.Guard {
-	if !r.cfg.SharedPorts {
+	if !r.cfg.SharedPorts || !r.cfg.Serves("udp") {
 		node = nil
 	}
 	if err := r.engine.openFilter(cfg, ports, node, r.log); err != nil {

@@ -270,40 +270,48 @@ func listenOnAll(addrs []netip.Addr, wanted uint16, open func(netip.AddrPort, *t
 
 // open adds the sockets and listeners of a target to d, even if it fails, and returns the port.
 func (s *turnListenerSet) open(target listenTarget, d *turnListeners) (uint16, error) {
-	if target.kind == listenSecure {
-		return s.openSecure(target.at, d)
-	}
-	socket, err := s.listenUDP(target.at)
-	if err != nil {
-		return 0, err
-	}
-	d.sockets = append(d.sockets, socket)
-	if target.kind == listenPlain {
-		l, err := s.listenTCP(socket.LocalAddr())
+	at, stream := target.at, turn.TCP
+	switch {
+	case target.kind == listenSecure:
+		stream = turn.TLS
+	case s.cfg.Serves("udp"):
+		socket, err := s.listenUDP(at)
 		if err != nil {
 			return 0, err
 		}
-		d.listeners = append(d.listeners, turn.Listener{Listener: l, Transport: turn.TCP})
+		d.sockets, at = append(d.sockets, socket), socket.LocalAddr()
 	}
-	return socket.LocalAddr().Port(), nil
+	if target.kind != listenDiscovery && s.cfg.Serves(string(stream)) {
+		l, err := s.listenTCP(at)
+		if err != nil {
+			return 0, err
+		}
+		at = netip.AddrPortFrom(at.Addr(), l.Addr().(*net.TCPAddr).AddrPort().Port())
+		d.listeners = append(d.listeners, s.serveStream(l, stream)...)
+	}
+	if target.kind == listenSecure && s.cfg.Serves("dtls") {
+		certificate := s.cert.TLSConfig().GetCertificate
+		l, err := dtls.ListenWithOptions("udp", net.UDPAddrFromAddrPort(at), dtls.WithGetCertificate(
+			func(*dtls.ClientHelloInfo) (*tls.Certificate, error) { return certificate(nil) },
+		))
+		if err != nil {
+			return 0, err
+		}
+		d.listeners = append(d.listeners, turn.Listener{Listener: l, Transport: turn.DTLS})
+		return l.Addr().(*net.UDPAddr).AddrPort().Port(), nil
+	}
+	return at.Port(), nil
 }
 
-func (s *turnListenerSet) openSecure(at netip.AddrPort, d *turnListeners) (uint16, error) {
-	l, err := s.listenTCP(at)
-	if err != nil {
-		return 0, err
+// serveStream returns the listeners of a TCP port that is meant for a transport.
+func (s *turnListenerSet) serveStream(l net.Listener, transport turn.Transport) []turn.Listener {
+	switch {
+	case s.cfg.DetectTLS:
+		return detectTLS(l, s.cert)
+	case transport == turn.TLS:
+		l = tls.NewListener(l, s.cert.TLSConfig())
 	}
-	d.listeners = append(d.listeners, turn.Listener{Listener: tls.NewListener(l, s.cert.TLSConfig()), Transport: turn.TLS})
-	on := l.Addr().(*net.TCPAddr)
-	certificate := s.cert.TLSConfig().GetCertificate
-	u, err := dtls.ListenWithOptions("udp", &net.UDPAddr{IP: on.IP, Port: on.Port, Zone: on.Zone}, dtls.WithGetCertificate(
-		func(*dtls.ClientHelloInfo) (*tls.Certificate, error) { return certificate(nil) },
-	))
-	if err != nil {
-		return 0, err
-	}
-	d.listeners = append(d.listeners, turn.Listener{Listener: u, Transport: turn.DTLS})
-	return uint16(on.Port), nil
+	return []turn.Listener{{Listener: l, Transport: transport}}
 }
 
 // listenTCP opens a TCP port that reads the PROXY protocol header of trusted proxies.

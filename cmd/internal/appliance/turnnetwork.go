@@ -124,8 +124,9 @@ func (n *turnNetwork) apply(server *turn.Server, a turn.Addresses, local []netip
 	cfg, ports := n.cfg.TURN, n.listeners.ports
 	host := chooseURLHost(cfg.Listen, a)
 	info := &relayInfo{
-		URLs: turnURLs(config.Config{}, host, turnPorts{plain: ports.plain}), clientURLs: turnURLs(n.cfg, host, ports),
-		FirstPort: uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),
+		URLs:       dropDisabledURLs(cfg.TURNAccess, turnURLs(config.Config{}, host, turnPorts{plain: ports.plain})),
+		clientURLs: dropDisabledURLs(cfg.TURNAccess, turnURLs(n.cfg, host, ports)),
+		FirstPort:  uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),
 	}
 	for _, family := range [][2]netip.Addr{{a.Relay4, a.Public4}, {a.Relay6, a.Public6}} {
 		switch bind, public := family[0], family[1]; {

@@ -1,0 +1,152 @@
+package appliance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+// turnProcess holds the components of `sotto turn`.
+type turnProcess struct {
+	opts  Options
+	log   *slog.Logger
+	logs  *obs.LogControl
+	group *run.Group
+	cert  *tlscert.Source
+	relay *turnServer
+	admin *httpserver.Server // nil: the admin interface is off
+}
+
+// RunTURN serves TURN alone, whatever turn.enabled says, until the context ends or a component
+// fails. It opens the admin interface only if withAdmin is set, and no other port.
+func RunTURN(ctx context.Context, opts Options, withAdmin bool) (err error) {
+	p := &turnProcess{opts: opts}
+	p.log, p.logs = obs.NewLogger(opts.Stderr)
+	if err := p.logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
+		return err
+	}
+	lock, err := supervisor.Lock(opts.DataDir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	public := startPublicHosts(opts.Config.Media.PublicAddresses, p.log)
+	defer public.close()
+
+	p.group = run.NewGroup(ctx)
+	p.relay = &turnServer{cfg: opts.Config.TURN, log: p.log, sockets: new(upgrade.Sockets), public: public}
+	if err = p.start(withAdmin); err == nil {
+		err = p.announce(lock)
+	}
+	if err == nil {
+		<-p.group.Context().Done()
+	}
+	return errors.Join(err, p.stop())
+}
+
+func (p *turnProcess) start(withAdmin bool) error {
+	cfg, dir := p.opts.Config, p.opts.DataDir
+	seed, err := token.LoadSeed(datadir.Seed(dir))
+	if err != nil {
+		return err
+	}
+	if err := p.relay.loadCredentials(seed); err != nil {
+		return err
+	}
+	if p.cert, err = tlscert.New(tlscert.Config{Files: certFiles(cfg.TLS), Dir: datadir.TLS(dir), Names: cfg.Media.PublicAddresses}, p.log.With("for", "turn")); err != nil {
+		return err
+	}
+	metrics := obs.NewMetrics(p.opts.Version)
+	if err := p.relay.open(cfg, p.cert, nil, nil, metrics); err != nil {
+		return err
+	}
+	p.group.Go("certificate", p.cert.Watch)
+	p.group.Go("reload", run.OnHangup(p.reload))
+	if withAdmin {
+		return p.startAdmin(metrics)
+	}
+	return nil
+}
+
+func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
+	server, dir := p.opts.Config.Server, p.opts.DataDir
+	cert, err := tlscert.New(tlscert.Config{Dir: datadir.Admin(dir)}, p.log.With("for", "admin"))
+	if err != nil {
+		return err
+	}
+	bearer, _, err := token.LoadBearer(datadir.AdminToken(dir))
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", server.AdminListen)
+	if err != nil {
+		return fmt.Errorf("server.admin_listen: %w", err)
+	}
+	handler := admin.New(admin.Config{Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay}, p.log)
+	limiter := httpserver.NewLimiter(server.MaxConnectionsPerSource, p.log)
+	p.admin = httpserver.OnListener(limiter.Wrap(l), cert, handler, new(httpserver.Timeouts), p.log)
+	p.group.Go("admin certificate", cert.Watch)
+	p.group.Go("admin", p.admin.Serve)
+	return nil
+}
+
+// announce tells `sotto ctl` where the admin interface is, if there is one.
+func (p *turnProcess) announce(lock *supervisor.DirLock) error {
+	adminURL := "off"
+	if p.admin != nil {
+		adminURL = "https://" + p.admin.Addr().String()
+		if err := lock.Announce(supervisor.Instance{PID: os.Getpid(), Admin: adminURL, URL: adminURL}); err != nil {
+			return err
+		}
+	}
+	p.log.Info("serving", "version", p.opts.Version, "admin", adminURL, "turn_only", true)
+	return nil
+}
+
+// reload applies the credentials, the certificate and the log settings.
+func (p *turnProcess) reload() {
+	cfg, err := p.opts.Reload()
+	var applyCredentials func()
+	if err == nil {
+		applyCredentials, err = p.relay.prepareCredentials(cfg.TURN, p.opts.DataDir)
+	}
+	if err == nil {
+		err = p.cert.Reload(certFiles(cfg.TLS))
+	}
+	if err == nil {
+		err = p.logs.Set(cfg.Log.Format, cfg.Log.Level)
+	}
+	if err != nil {
+		p.log.Error("configuration not reloaded", "err", err)
+		return
+	}
+	applyCredentials()
+	p.log.Info("configuration reloaded")
+	if keys := listRestartKeys(p.opts.Config.Static, cfg.Static); len(keys) > 0 {
+		p.log.Warn("some changes need a restart", "keys", keys)
+	}
+}
+
+func (p *turnProcess) stop() error {
+	p.log.Info("stopping")
+	errs := []error{p.relay.close()}
+	if p.admin != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+		defer cancel()
+		errs = append(errs, p.admin.Close(ctx))
+	}
+	return errors.Join(append(errs, p.group.Stop())...)
+}
