@@ -77,7 +77,7 @@ func (l *load) fillMeeting(ctx context.Context, meeting int) error {
 			URL: lab.URL, TLS: lab.TLS, Room: opened.Room, Name: fmt.Sprintf("client %d", i+1), Rejoin: true, Dial: l.dial,
 		}}
 		if l.cmd.Light {
-			cfg.NoVideo, cfg.NoAudio, cfg.AudioInterval, cfg.Client.NoFeedback = true, i >= lightPublishers, lightAudioInterval, true
+			cfg.NoVideo, cfg.NoAudio, cfg.AudioInterval, cfg.Client.NoFeedback = true, i > 0, lightAudioInterval, true
 		}
 		p, err := probe.Join(ctx, cfg)
 		if err != nil {
@@ -105,10 +105,10 @@ func (l *load) countTracks(participant int) int {
 	switch {
 	case !l.cmd.Light:
 		return 2 * (l.cmd.Participants - 1)
-	case participant < lightPublishers:
-		return lightPublishers - 1
+	case participant == 0: // the publisher
+		return 0
 	}
-	return lightPublishers
+	return 1
 }
 
 func (l *load) waitForMedia(ctx context.Context, since time.Time) error {
@@ -139,6 +139,9 @@ func (l *load) findGaps(start, fault, end time.Time) (clients []clientGaps) {
 			for _, at := range times {
 				tracks[track] = append(tracks[track], at.Sub(fault))
 			}
+		}
+		if len(tracks) == 0 { // the publisher of -light
+			continue
 		}
 		var c clientGaps
 		for track, arrivals := range tracks {
