@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -31,6 +32,8 @@ type engine struct {
 func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 	e := engine{offloader: turn.NoOffloader{}}
 	want := offload.Config{RequireKernel: cfg.Engine != config.EngineAuto, Allocations: cfg.Allocations, Addresses: local}
+	explicit, _ := parseListenAddress(cfg.Listen)
+	want.AwaitsAddress = !explicit.IsValid() && !slices.ContainsFunc(local, netip.Addr.IsGlobalUnicast)
 	switch cfg.Engine {
 	case config.EngineOff:
 		return e, nil

@@ -99,6 +99,16 @@ func TestAddressesAfterStartup(t *testing.T) {
 	a.Expect(0, stun.MethodChannelBind, Channel(0x4100), peerAt(5000))
 	must(peer.WriteToUDPAddrPort([]byte("from the peer"), a.Relayed))(t)
 	a.ExpectOnChannel(0x4100, "from the peer")
+	if !strings.Contains(l.log(), "not permitted to use eBPF") {
+		eventually(t, func() error {
+			must(peer.WriteToUDPAddrPort([]byte("again"), a.Relayed))(t)
+			a.ExpectOnChannel(0x4100, "again")
+			if !strings.Contains(l.metrics(), "sotto_turn_kernel_flows 1\n") {
+				return errors.New("the kernel does not relay the channel")
+			}
+			return nil
+		})
+	}
 	l.dial("tcp", server, "ann").Expect(440, stun.MethodAllocate, UDP, wantIPv6)
 	if !suite.Selected(suite.TURN) {
 		return

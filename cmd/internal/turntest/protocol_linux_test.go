@@ -79,6 +79,7 @@ func TestSmallPortRange(t *testing.T) {
 }
 
 func TestRefreshAtChannelLimit(t *testing.T) {
+	suite.Require(t, suite.TURN)
 	l := newLab(t)
 	l.serve("many-channels")
 	c := l.dial("udp", server, "ann").Allocate(UDP)
@@ -95,6 +96,7 @@ func TestRefreshAtChannelLimit(t *testing.T) {
 
 // Requests that do not fit the kind of allocation get an error at once (RFC 6062 §5).
 func TestRequestsOfTheOtherTransport(t *testing.T) {
+	suite.Require(t, suite.TURN)
 	l := newLab(t)
 	l.run(l.clients, "iptables", "-w", "-A", "INPUT", "-p", "tcp", "--dport", "5000", "-j", "DROP")
 	l.serve("connect-on-udp")

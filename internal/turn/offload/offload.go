@@ -23,6 +23,8 @@ type Config struct {
 	Allocations int
 	// Addresses are the local addresses that receive UDP from clients and peers.
 	Addresses []netip.Addr
+	// AwaitsAddress says that the machine has no address yet, so that any Ethernet interface may get one.
+	AwaitsAddress bool
 }
 
 // Engine has every method that the TURN server calls, including those that are optional in
@@ -86,7 +88,7 @@ func (s *Selection) openKernel(cfg Config) {
 		s.Degraded = err
 		return
 	}
-	if s.Interfaces, s.Degraded = attachByAddress(k, cfg.Addresses); len(s.Interfaces) > 0 {
+	if s.Interfaces, s.Degraded = attachByAddress(k, cfg); len(s.Interfaces) > 0 {
 		s.Kernel = k
 		return
 	}
@@ -95,7 +97,7 @@ func (s *Selection) openKernel(cfg Config) {
 
 // attachByAddress attaches the kernel engine to the interfaces that have one of the addresses. It
 // returns their names, and the errors of those that failed.
-func attachByAddress(k *relay.Kernel, local []netip.Addr) (attached []string, err error) {
+func attachByAddress(k *relay.Kernel, cfg Config) (attached []string, err error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("relay: list network interfaces: %w", err)
@@ -104,9 +106,10 @@ func attachByAddress(k *relay.Kernel, local []netip.Addr) (attached []string, er
 	slices.SortStableFunc(all, func(a, b net.Interface) int { return int(a.Flags&net.FlagLoopback) - int(b.Flags&net.FlagLoopback) })
 	for _, i := range all {
 		addrs, err := i.Addrs()
-		if err != nil || !slices.ContainsFunc(addrs, func(a net.Addr) bool {
+		awaited := cfg.AwaitsAddress && len(i.HardwareAddr) == 6
+		if err != nil || !awaited && !slices.ContainsFunc(addrs, func(a net.Addr) bool {
 			p, err := netip.ParsePrefix(a.String())
-			return err == nil && slices.Contains(local, p.Addr().Unmap())
+			return err == nil && slices.Contains(cfg.Addresses, p.Addr().Unmap())
 		}) {
 			continue
 		}
