@@ -31,6 +31,7 @@ type Manager struct {
 	stopped  bool
 	owners   map[string]*owner
 	expected map[string]inheritance // meetings that are being activated
+	withheld map[string]Ownership   // meetings that ended here during Suspend, for Resume to report
 }
 
 // inheritance is what a new owner takes over from the previous one.
@@ -47,6 +48,7 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, self: cfg.Members.Self().ID, witness: &witness{terms: map[termID]*ballot{}},
 		moving: make(chan struct{}, concurrentMoves), owners: map[string]*owner{}, expected: map[string]inheritance{},
+		withheld: map[string]Ownership{},
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	m.standbys = &standbys{m: m, rooms: map[string]*standby{}}
@@ -131,6 +133,7 @@ func (m *Manager) Open(ctx context.Context, meeting Meeting) {
 		m.cfg.Changed(previous.status.Load().Ownership, false)
 	}
 	m.owners[room] = o
+	delete(m.withheld, room)
 	m.cfg.Changed(o.status.Load().Ownership, true)
 	m.tasks.Go(func() { o.run(m.ctx, previous) })
 }
@@ -158,9 +161,11 @@ func (m *Manager) remove(o *owner, next node.ID) {
 		return
 	}
 	delete(m.owners, o.id.Room)
-	if !m.suspended.Load() { // otherwise the next process has the meeting
-		last := o.status.Load().Ownership
-		last.Owner = next
+	last := o.status.Load().Ownership
+	last.Owner = next
+	if m.suspended.Load() && next == m.self { // the next process may have the meeting
+		m.withheld[last.Room] = last
+	} else {
 		m.cfg.Changed(last, false)
 	}
 }
@@ -265,8 +270,14 @@ func (m *Manager) Suspend(ctx context.Context) error {
 	}
 }
 
-// Resume undoes Suspend.
+// Resume undoes Suspend, and reports the meetings that have ended since.
 func (m *Manager) Resume() {
+	m.mu.Lock()
 	m.suspended.Store(false)
+	for _, ended := range m.withheld {
+		m.cfg.Changed(ended, false)
+	}
+	clear(m.withheld)
+	m.mu.Unlock()
 	m.wakeOwners()
 }

@@ -35,6 +35,7 @@ type simulation struct {
 	used      map[int]node.ID // SRTP indices
 	seen      int             // events that clients have received
 	owners    map[uint64]node.ID
+	announced map[node.ID]bool // the last report of Config.Changed
 	meetings  []*fakeMeeting
 	refusing  map[node.ID]bool
 	unreached []string
@@ -53,7 +54,7 @@ func simulate(t *testing.T, nodes int, test func(*simulation)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &simulation{
 			t: t, net: newNetwork(), nodes: map[node.ID]*process{}, states: map[node.ID]node.State{}, changed: make(chan struct{}),
-			used: map[int]node.ID{}, owners: map[uint64]node.ID{}, refusing: map[node.ID]bool{},
+			used: map[int]node.ID{}, owners: map[uint64]node.ID{}, announced: map[node.ID]bool{}, refusing: map[node.ID]bool{},
 		}
 		for i := range nodes {
 			s.ids = append(s.ids, node.ID(rune('a'+i)))
@@ -84,6 +85,7 @@ func (s *simulation) start(id node.ID) {
 		Changed: func(o Ownership, owned bool) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
+			s.announced[id] = owned
 			if other := s.owners[o.Generation]; owned && other != "" {
 				s.t.Errorf("generation %d is owned by %s and by %s", o.Generation, other, id)
 			} else if owned {
@@ -151,6 +153,12 @@ func (s *simulation) live() (out []*fakeMeeting) {
 		}
 	}
 	return out
+}
+
+func (s *simulation) isAnnounced(id node.ID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.announced[id]
 }
 
 // want checks that the meeting runs only on the owner, delivers its events, and has that hot standby.

@@ -1,0 +1,45 @@
+package replica
+
+import (
+	"context"
+	"testing"
+	"time"
+)
+
+func (s *simulation) suspend(p *process) {
+	s.t.Helper()
+	if err := p.Suspend(context.Background()); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// An upgrade that fails after the request to activate drops the meetings and resumes.
+func TestResumeReportsTheMeetingsThatEndedMeanwhile(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.suspend(s.nodes["a"])
+		s.live()[0].Abandon()
+		s.run(time.Second)
+		if !s.isAnnounced("a") {
+			t.Fatal("the end was reported, although the next process may have the meeting")
+		}
+		s.nodes["a"].Resume()
+		if s.isAnnounced("a") {
+			t.Error("the node still claims the room")
+		}
+	})
+}
+
+func TestResumeKeepsAMeetingThatWasTakenBack(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.suspend(s.nodes["a"])
+		m := s.live()[0]
+		m.Abandon()
+		s.run(time.Second)
+		clear(s.owners) // a new instance counts its generations from 1
+		s.nodes["a"].open(m.state)
+		s.nodes["a"].Resume()
+		if s.want("a", "b"); !s.isAnnounced("a") {
+			t.Error("the node no longer claims the room")
+		}
+	})
+}
