@@ -19,9 +19,10 @@ type Manager struct {
 	witness  *witness
 	counters counters
 
-	draining  atomic.Bool
-	suspended atomic.Bool
-	moving    chan struct{} // semaphore
+	draining    atomic.Bool
+	suspended   atomic.Bool
+	suspensions atomic.Uint64 // calls of Suspend; incremented after suspended is set
+	moving      chan struct{} // semaphore
 
 	ctx   context.Context // ends when Run's does
 	stop  context.CancelFunc
@@ -254,11 +255,12 @@ func (m *Manager) SetDraining(on bool) {
 // takeover. The standbys keep answering ICE checks.
 func (m *Manager) Suspend(ctx context.Context) error {
 	m.suspended.Store(true)
+	suspension := m.suspensions.Add(1)
 	m.wakeOwners()
 	for {
 		idle := true
 		for _, s := range m.statuses() {
-			idle = idle && s.idle
+			idle = idle && s.idle && s.suspension == suspension
 		}
 		if idle {
 			return nil

@@ -37,16 +37,18 @@ type owner struct {
 	succession succession
 	term       *ownerTerm // nil: no node can take over
 	holding    bool
+	suspension uint64    // Manager.suspensions before the standbys were last chosen
 	drainingAt time.Time // when the first attempt to move the meeting began
 }
 
 // Status describes a meeting that this node owns.
 type Status struct {
 	Ownership
-	Standby   node.ID // the hot standby; empty: none
-	Protected bool    // the hot standby has a checkpoint, and every participant can follow it
-	Movable   bool    // the meeting can be replicated at all
-	idle      bool    // no standby holds keys, and no output is held
+	Standby    node.ID // the hot standby; empty: none
+	Protected  bool    // the hot standby has a checkpoint, and every participant can follow it
+	Movable    bool    // the meeting can be replicated at all
+	idle       bool    // no standby holds keys, and no output is held
+	suspension uint64  // the last Suspend that the choice of standbys has taken into account
 }
 
 // run replicates the meeting until it leaves this node, and then releases its standbys.
@@ -129,6 +131,7 @@ func (o *owner) serve(ctx context.Context) error {
 
 // reconfigure adapts the standbys and the term to the state of the cluster.
 func (o *owner) reconfigure(ctx context.Context) error {
+	o.suspension = o.m.suspensions.Load()
 	wanted := o.succession.choose(o.m, o.meeting)
 	if t := o.term; t != nil && (t.failed || t.witness.closed() || len(wanted) == 0 || wanted[0] != t.standby) {
 		if err := o.endTerm(ctx); err != nil {
@@ -281,7 +284,7 @@ func (o *owner) dropCopies(ctx context.Context, followers []*follower) {
 func (o *owner) publish() {
 	s := &Status{
 		Ownership: Ownership{Room: o.id.Room, Instance: o.id.Instance, Generation: o.id.Generation, Owner: o.m.self},
-		Movable:   o.meeting.Movable(), idle: o.term == nil && !o.holding,
+		Movable:   o.meeting.Movable(), idle: o.term == nil && !o.holding, suspension: o.suspension,
 	}
 	if t := o.term; t != nil && !t.failed && t.standby.acknowledged == kindCopy {
 		s.Standby, s.Protected = t.standby.info.ID, o.succession.followable()

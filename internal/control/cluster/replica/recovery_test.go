@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 )
 
 func (s *simulation) suspend(p *process) {
@@ -40,6 +42,25 @@ func TestResumeKeepsAMeetingThatWasTakenBack(t *testing.T) {
 		s.nodes["a"].Resume()
 		if s.want("a", "b"); !s.isAnnounced("a") {
 			t.Error("the node no longer claims the room")
+		}
+	})
+}
+
+// A standby that got keys after Suspend would take over while the next process sends.
+func TestSuspendWaitsForATermThatIsBeginning(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.drain("b")
+		s.drain("c")
+		s.want("a", "")
+		s.live()[0].locked(func() { s.gateDelay = time.Second })
+		s.setState("b", node.Alive)
+		s.run(500 * time.Millisecond)
+		a := s.nodes["a"]
+		s.suspend(a)
+		before := a.Stats().Checkpoints
+		s.run(5 * time.Second)
+		if n := a.Stats().Checkpoints - before; n > 0 {
+			t.Errorf("%d checkpoints were sent after Suspend had returned", n)
 		}
 	})
 }

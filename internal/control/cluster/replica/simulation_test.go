@@ -40,6 +40,7 @@ type simulation struct {
 	refusing  map[node.ID]bool
 	unreached []string
 	refreshed []string
+	gateDelay time.Duration // how long SetStandbys waits for requests in progress
 }
 
 type process struct {
@@ -287,6 +288,9 @@ func (m *fakeMeeting) Release(context.Context) error {
 }
 
 func (m *fakeMeeting) SetStandbys(_ context.Context, list []node.Info) error {
+	var delay time.Duration
+	m.locked(func() { delay = m.p.sim.gateDelay })
+	time.Sleep(delay)
 	m.locked(func() {
 		m.standbys = nil
 		for _, info := range list {
