@@ -113,6 +113,9 @@ var handoverModes = [...]sfu.HandoverMode{replica.Copy: sfu.Copy, replica.ICEOnl
 
 func (m replicatedMeeting) Export(ctx context.Context, mode replica.Mode) (replica.Checkpoint, error) {
 	c, err := m.Meeting.Export(ctx, handoverModes[mode])
+	if errors.Is(err, signaling.ErrMeetingGone) {
+		return nil, replica.ErrMeetingGone
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (o *owner) tryMove(ctx context.Context) error {
 func (o *owner) move(ctx context.Context, target *follower) error {
 	checkpoint, err := o.meeting.Export(ctx, Freeze)
 	if err != nil {
-		return o.exportFailed(ctx, err)
+		return o.freezeFailed(ctx, err)
 	}
 	request := message{Kind: kindHandover, Term: o.id, Standbys: o.succession.ids(), Sessions: checkpoint.Sessions(), Data: checkpoint.Full()}
 	// It is sent once. A repetition could reach a restarted target, which would then use the
@@ -77,4 +77,15 @@ func (o *owner) move(ctx context.Context, target *follower) error {
 	o.m.counters.moves.Add(1)
 	o.log.Info("meeting moved", "to", target.info.ID)
 	return errMoved
+}
+
+// freezeFailed abandons a meeting that has stopped without a checkpoint, so that its clients rejoin.
+func (o *owner) freezeFailed(ctx context.Context, cause error) error {
+	err := o.exportFailed(ctx, cause)
+	if errors.Is(err, errEnded) && !errors.Is(cause, ErrMeetingGone) {
+		o.m.counters.lost.Add(1)
+		o.log.Error("meeting lost: it was frozen without a checkpoint", "err", cause)
+		o.meeting.Abandon()
+	}
+	return err
 }

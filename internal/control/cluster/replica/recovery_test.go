@@ -64,3 +64,31 @@ func TestSuspendWaitsForATermThatIsBeginning(t *testing.T) {
 		}
 	})
 }
+
+func TestAMeetingThatFreezesWithoutACheckpointIsAbandoned(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		m := s.live()[0]
+		m.locked(func() { s.failing = map[string]bool{"freeze": true} })
+		s.drain("a")
+		s.run(time.Second)
+		m.locked(func() {
+			if !m.over || !m.silenced {
+				t.Errorf("frozen: %t, abandoned: %t", m.over, m.silenced)
+			}
+		})
+		if lost := s.nodes["a"].Stats().Lost; lost != 1 {
+			t.Errorf("%d failed handovers, want 1", lost)
+		}
+		s.wantNoState()
+	})
+}
+
+// wantNoState checks that any node can start the next meeting in the room.
+func (s *simulation) wantNoState() {
+	s.t.Helper()
+	for id, p := range s.nodes {
+		if !p.Prepare(testRoom) || len(p.witness.terms) > 0 {
+			s.t.Errorf("%s keeps a copy or a term", id)
+		}
+	}
+}

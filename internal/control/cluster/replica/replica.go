@@ -62,6 +62,9 @@ const (
 	Freeze              // everything; stops the meeting on this node for good
 )
 
+// ErrMeetingGone is the error of Meeting.Export if the meeting had already left this node.
+var ErrMeetingGone = errors.New("replica: the meeting has left this node")
+
 // Meeting is a meeting that this node owns. signaling.Meeting documents the methods.
 type Meeting interface {
 	Room() string

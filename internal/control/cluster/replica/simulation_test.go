@@ -40,7 +40,8 @@ type simulation struct {
 	refusing  map[node.ID]bool
 	unreached []string
 	refreshed []string
-	gateDelay time.Duration // how long SetStandbys waits for requests in progress
+	failing   map[string]bool // "freeze" or "activate"
+	gateDelay time.Duration   // how long SetStandbys waits for requests in progress
 }
 
 type process struct {
@@ -308,7 +309,12 @@ func (m *fakeMeeting) RefreshStandby(_ context.Context, unreached []string) (int
 func (m *fakeMeeting) Export(_ context.Context, mode Mode) (c Checkpoint, err error) {
 	m.locked(func() {
 		if m.over {
-			err = errors.New("ended")
+			err = ErrMeetingGone
+			return
+		}
+		if mode == Freeze && m.p.sim.failing["freeze"] {
+			m.end()
+			err = errors.New("the checkpoint is too large")
 			return
 		}
 		snapshot := fakeCheckpoint{m, m.state}
