@@ -60,6 +60,10 @@ func (o *owner) move(ctx context.Context, target *follower) error {
 	reply, err := target.conn.call(ctx, request)
 	if err == nil && reply.Status != statusOK && reply.Status != statusSuperseded {
 		err = errors.New(reply.Detail)
+		o.dropCopies(ctx, o.succession.followers) // they would block the next meeting in the room
+		if o.term != nil {
+			o.retireTerm(ctx)
+		}
 	}
 	if err != nil {
 		o.m.counters.lost.Add(1)

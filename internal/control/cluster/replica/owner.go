@@ -245,7 +245,8 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	switch {
 	case i == 0 && o.term != nil:
 		request.Kind, request.Data, sent = kindCopy, checkpoint.Full(), iceState{}
-	case sent != f.sent || i == 0 && o.m.draining.Load(): // a move needs the standby's report
+	case sent != f.sent, time.Since(f.sentAt) >= refreshInterval,
+		i == 0 && o.m.draining.Load(): // a move needs the standby's report
 		request.Data = checkpoint.ICE()
 	default:
 		return statusOK
@@ -258,7 +259,7 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 	o.m.counters.checkpointBytes.Add(int64(len(request.Data)))
 	switch reply.Status {
 	case statusOK:
-		f.sent, f.acknowledged, f.unreached = sent, request.Kind, reply.Unreached
+		f.sent, f.sentAt, f.acknowledged, f.unreached = sent, time.Now(), request.Kind, reply.Unreached
 	case statusRefused:
 		f.refused = true
 		o.log.Warn("standby refused a checkpoint", "node", f.info.ID, "err", reply.Detail)

@@ -92,3 +92,39 @@ func (s *simulation) wantNoState() {
 		}
 	}
 }
+
+func TestARefusedMoveFreesTheRoom(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.live()[0].locked(func() { s.failing = map[string]bool{"activate": true} })
+		s.drain("a")
+		s.run(time.Second)
+		if live := s.live(); len(live) != 0 {
+			t.Fatalf("the meeting runs on %v", live)
+		}
+		s.wantNoState()
+	})
+}
+
+// A suspended owner leaves its standbys to the next process, and does not tell them of the end.
+func TestACopyExpiresWhileItsOwnerIsConnected(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.suspend(s.nodes["a"])
+		s.live()[0].Abandon()
+		s.nodes["a"].Resume()
+		s.run(orphanTimeout + 5*time.Second)
+		s.wantNoState()
+	})
+}
+
+func TestTheCopiesOfARunningMeetingDoNotExpire(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		for range 2 * orphanTimeout / time.Second {
+			s.run(time.Second)
+			for id, p := range s.nodes {
+				if _, ok := p.Lookup(testRoom); !ok {
+					t.Fatalf("%s has lost its copy", id)
+				}
+			}
+		}
+	})
+}

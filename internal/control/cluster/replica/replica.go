@@ -40,6 +40,9 @@ const (
 	// orphanTimeout is how long a standby answers ICE checks for a meeting that has no owner, and
 	// how long a standby or a witness remembers a term without one.
 	orphanTimeout = 20 * time.Second
+	// refreshInterval is the longest time for which a standby gets no checkpoint. Without them it
+	// cannot tell an idle meeting from one that its owner has lost.
+	refreshInterval = orphanTimeout / 4
 	// refusalBackoff is how long a node is passed over after it refused a checkpoint.
 	refusalBackoff = 10 * time.Second
 )

@@ -384,6 +384,12 @@ func (s *fakeStandby) Activate(context.Context) error {
 		s.p.sim.t.Error(err)
 		return err
 	}
+	s.p.sim.mu.Lock()
+	failing := s.p.sim.failing["activate"]
+	s.p.sim.mu.Unlock()
+	if failing {
+		return errors.New("the server is shutting down")
+	}
 	s.p.open(s.state)
 	return nil
 }

@@ -25,10 +25,10 @@ type standby struct {
 	// mu serializes the requests for the room with the takeover. It is held while copy is used.
 	mu       sync.Mutex
 	removed  bool
-	latest   termID // of the newest request
-	from     *conn  // on which it arrived
-	orphaned time.Time
-	copy     Standby // nil before the first checkpoint
+	latest   termID    // of the newest request
+	from     *conn     // on which it arrived
+	orphaned time.Time // when expire first saw it since that request
+	copy     Standby   // nil before the first checkpoint
 	order    []node.ID
 	sessions int
 
@@ -281,17 +281,21 @@ func (ss *standbys) removeIf(room string, condition func(*standby) bool) {
 	}
 }
 
-// expire removes the copies whose owner has been gone for orphanTimeout.
+// expire removes the copies that have had no checkpoint for orphanTimeout. A term lasts as long as
+// its owner's connection.
 func (ss *standbys) expire(now time.Time) {
 	for _, summary := range ss.list() {
-		if !summary.from.closed() {
+		if summary.hot && !summary.from.closed() {
 			continue
 		}
 		ss.removeIf(summary.ownership.Room, func(s *standby) bool {
-			if s.from.closed() && s.orphaned.IsZero() {
+			if s.term != nil && !s.from.closed() {
+				return false
+			}
+			if s.orphaned.IsZero() {
 				s.orphaned = now
 			}
-			return s.from.closed() && now.Sub(s.orphaned) >= orphanTimeout
+			return now.Sub(s.orphaned) >= orphanTimeout
 		})
 	}
 }

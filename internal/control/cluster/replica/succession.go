@@ -22,9 +22,10 @@ type follower struct {
 	info node.Info
 	conn *conn
 
-	acknowledged kind     // the last request that it accepted
-	sent         iceState // of the last ICE-only checkpoint; zero if it holds keys
-	unreached    []string // participants that have no validated pair with it
+	acknowledged kind      // the last request that it accepted
+	sent         iceState  // of the last ICE-only checkpoint; zero if it holds keys
+	sentAt       time.Time // of the last checkpoint of any kind
+	unreached    []string  // participants that have no validated pair with it
 	failed       bool
 	refused      bool // it is passed over for refusalBackoff
 }
