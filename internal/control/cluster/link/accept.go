@@ -18,7 +18,7 @@ import (
 const (
 	// After a takeover, one peer may open a link for each of its clients at once.
 	maxHandshakesPerSource = 2048
-	maxHandshakeSources    = 256
+	maxHandshakeSources    = 256 // members are accepted beyond it
 	acceptRetryDelay       = 100 * time.Millisecond
 )
 
@@ -64,10 +64,10 @@ func (e *Endpoint) Serve(ctx context.Context) error {
 }
 
 func (e *Endpoint) startHandshake(tcp *net.TCPConn) {
-	source := tcp.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
+	source := remoteIP(tcp)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if n := e.handshakes[source]; e.closed || n >= maxHandshakesPerSource || n == 0 && len(e.handshakes) >= maxHandshakeSources {
+	if n := e.handshakes[source]; e.closed || n >= maxHandshakesPerSource || n == 0 && len(e.handshakes) >= maxHandshakeSources && !e.members[source] {
 		e.stats.RefusedOverload++
 		tcp.Close()
 		return
@@ -84,6 +84,10 @@ func (e *Endpoint) startHandshake(tcp *net.TCPConn) {
 			}
 		}
 	})
+}
+
+func remoteIP(tcp *net.TCPConn) netip.Addr {
+	return tcp.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 }
 
 func (e *Endpoint) endHandshake(source netip.Addr) {

@@ -74,6 +74,7 @@ type Endpoint struct {
 	listeners  map[string]*listener
 	conns      map[*net.TCPConn]pki.KeyID // the key is empty during the handshake and for anonymous peers
 	handshakes map[netip.Addr]int
+	members    map[netip.Addr]bool // addresses at which a member has authenticated
 	stats      Stats
 }
 
@@ -91,6 +92,7 @@ func New(cfg Config) *Endpoint {
 	e := &Endpoint{
 		cfg: cfg, logRate: rate.NewLimiter(rate.Every(10*time.Second), 10), done: make(chan struct{}),
 		listeners: map[string]*listener{}, conns: map[*net.TCPConn]pki.KeyID{}, handshakes: map[netip.Addr]int{},
+		members: map[netip.Addr]bool{},
 	}
 	e.http = newHTTPLinks(e)
 	return e
@@ -212,6 +214,9 @@ func (e *Endpoint) trackConn(c *Conn) bool {
 	e.mu.Lock()
 	closed := e.closed
 	e.conns[tcp] = c.peer.Key
+	if c.peer.Key != "" {
+		e.members[remoteIP(tcp)] = true
+	}
 	e.mu.Unlock()
 	if closed || c.peer.Key != "" && e.cfg.Removed(c.peer.Key) {
 		tcp.Close()
