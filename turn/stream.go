@@ -291,12 +291,34 @@ func (st *stream) spool() *sendqueue.Queue {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	if st.later == nil {
-		st.later = sendqueue.New(st.Conn, sendqueue.Config{Patience: writeLimit})
+		conn := st.Conn
+		if st.source.transport == TLS {
+			conn = recordPerFrame{conn}
+		}
+		st.later = sendqueue.New(conn, sendqueue.Config{Patience: writeLimit})
 		if st.over {
 			_ = st.later.Close()
 		}
 	}
 	return st.later
+}
+
+// recordPerFrame writes each frame in a TLS record of its own, because coturn's client library reads
+// only the first frame of a record.
+type recordPerFrame struct{ net.Conn }
+
+// Write writes a sequence of whole frames.
+func (c recordPerFrame) Write(b []byte) (written int, err error) {
+	for written < len(b) && err == nil {
+		next := b[written:]
+		if size := frame(next); size > 0 && size < len(next) {
+			next = next[:size]
+		}
+		var n int
+		n, err = c.Conn.Write(next)
+		written += n
+	}
+	return written, err
 }
 
 // hangUp closes the connection and ends what writes to it.
