@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Usage: deps.sh [compare | soak]
+# Usage: deps.sh [compare | encoders | soak]
 #
 # Installs the apt and npm packages that the tests need, and returns quickly if
 # they are present. `make run`, `make build` and `make check` need none of them.
 # `compare` installs the servers for `make compare` instead; `soak` adds the
-# packages for `make soak`.
+# packages for `make soak`; `encoders` adds the WHIP publishers of that suite.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -40,6 +40,16 @@ fi
 
 if [ "${1:-}" = soak ]; then
   apt_packages+=(patroni etcd-server) # automatic PostgreSQL failover
+fi
+
+if [ "${1:-}" = encoders ]; then
+  apt_packages+=(python3-aiortc gstreamer1.0-plugins-ugly) # the latter for x264enc
+  # Debian's ffmpeg has no WHIP muxer.
+  for version in 8 9; do
+    [ ! -x ".tools/ffmpeg$version/bin/ffmpeg" ] || continue
+    micromamba create -q -y -p "$PWD/.tools/ffmpeg$version" -c conda-forge "ffmpeg=$version" ||
+      echo "deps: ffmpeg $version needs micromamba and conda-forge; its tests are skipped" >&2
+  done
 fi
 
 installed() { [ "$(dpkg-query -W -f='${Status}' "$1" 2>/dev/null)" = "install ok installed" ]; }

@@ -129,7 +129,7 @@ func (p *parser) take(line string) error {
 	}
 	kind, value := line[0], line[2:]
 	if strings.ContainsAny(value, "\x00\r") {
-		return p.errorf("unexpected control character")
+		return p.errorf("unexpected control character; lines must end with CRLF or LF")
 	}
 	if !p.started {
 		if kind != 'v' || value != "0" {

@@ -29,6 +29,9 @@ func ParseOffer(text string) (sfu.ClientOffer, []Foreign, error) {
 	if err := p.read(text); err != nil {
 		return sfu.ClientOffer{}, nil, err
 	}
+	if !p.started {
+		return sfu.ClientOffer{}, nil, &Error{0, "the description is empty"}
+	}
 	if len(p.sections) == 0 {
 		return sfu.ClientOffer{}, nil, &Error{0, "no m-line"}
 	}

@@ -68,7 +68,7 @@ func (p *parser) fragment(f *Fragment, t *transport, line string) error {
 	value, attribute := strings.CutPrefix(line, "a=")
 	switch {
 	case strings.ContainsAny(line, "\x00\r"):
-		return p.errorf("unexpected control character")
+		return p.errorf("unexpected control character; lines must end with CRLF or LF")
 	case strings.HasPrefix(line, "m="):
 		if n := len(strings.Fields(line)); n < 4 {
 			return p.errorf("an m-line of %d fields, want kind, port, protocol and formats", n)

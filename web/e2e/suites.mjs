@@ -28,6 +28,7 @@ export const suites = {
   cluster: ['cluster.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
+  encoders: ['encoders.test.mjs'],
   screens: ['screens.test.mjs'],
   // make bench
   timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
