@@ -17,7 +17,9 @@ import (
 	"filippo.io/age"
 	"github.com/cilium/ebpf"
 
+	"github.com/sotto-edge/sotto/internal/clusterlab"
 	"github.com/sotto-edge/sotto/internal/netlab"
+	"github.com/sotto-edge/sotto/internal/store/storetest"
 )
 
 // metric is one metric family of one process.
@@ -33,7 +35,7 @@ var (
 	// variableLabel matches labels whose values depend on the installation.
 	variableLabel = regexp.MustCompile(`\b(version|shard|place|engine|by)="[^"]*"`)
 	labelName     = regexp.MustCompile(`(\w+)=`)
-	needsEBPF     = regexp.MustCompile(`sotto_turn_(kernel|guard)`)
+	optional      = regexp.MustCompile(`sotto_(turn_kernel|turn_guard|cluster|cascade)`)
 	metricName    = regexp.MustCompile(`^sotto_[a-z0-9_]+$`)
 	sentence      = regexp.MustCompile(`^[A-Z0-9].* .*\.$`)
 )
@@ -68,7 +70,7 @@ turn.relay_addresses = [%[2]q]
 }
 
 // scrapeMetrics starts servers with every optional feature enabled. It reports whether the metrics
-// of the eBPF relay, which needs privileges, are included.
+// of the eBPF relay, which needs privileges, and of a cluster, which needs PostgreSQL, are included.
 func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
@@ -87,6 +89,21 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 		all.add("identity", r.body)
 	}
 
+	var clustered, offloaded bool
+	t.Run("cluster", func(t *testing.T) {
+		storetest.Need(t)
+		lab, err := clusterlab.Start(t.Context(), clusterlab.Config{Binary: binary, Nodes: 1, Services: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer lab.Close()
+		_, text, err := lab.Nodes[0].Request(t.Context(), http.MethodGet, "/metrics", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.add("serve", string(text))
+		clustered = true
+	})
 	t.Run("eBPF", func(t *testing.T) {
 		probe, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.LPMTrie, KeySize: 8, ValueSize: 4, MaxEntries: 1, Flags: 1})
 		if errors.Is(err, os.ErrPermission) {
@@ -100,16 +117,16 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 			netlab.End{Namespace: netlab.New(t), Device: "c0"})
 		s := startServer(t, binary, tempDir(t), turnConfig("tcx", "198.18.1.1")+"kms.domain = \"\"\nidentity.domain = \"\"\n", inside.Do)
 		all.add("serve", s.admin.get(t, "/metrics"))
-		complete = true
+		offloaded = true
 	})
-	return all, complete
+	return all, clustered && offloaded
 }
 
 func TestMetrics(t *testing.T) {
 	binary := currentBinary(t)
 	t.Parallel()
 	all, complete := scrapeMetrics(t, binary)
-	unavailable := func(name string) bool { return !complete && needsEBPF.MatchString(name) }
+	unavailable := func(name string) bool { return !complete && optional.MatchString(name) }
 	var current []string
 	for _, m := range all {
 		for series := range m.series {
@@ -166,6 +183,8 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_ice_tcp_", "ICE-TCP", "Present if `media.tcp` is set."},
 	{"serve sotto_turn_", "TURN", "Present if `turn.enabled` is set. The `batch`, `kernel` and `guard` metrics are present only while that component runs."},
 	{"serve sotto_webhooks_", "Webhooks", "Present if `webhooks.urls` is set."},
+	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../cluster.md)."},
+	{"serve sotto_cascade_", "Meetings on several nodes", "Present on the members of a cluster."},
 	{"kms ", "Key service", "The KMS process serves these at `/metrics` on its operator socket, `ops.sock`."},
 	{"identity ", "Identity service", "The identity service serves these at `/metrics` on its operator socket, `admin.sock`."},
 }
