@@ -58,12 +58,12 @@ func (o *owner) move(ctx context.Context, target *follower) error {
 	// It is sent once. A repetition could reach a restarted target, which would then use the
 	// indices of its predecessor again.
 	reply, err := target.conn.call(ctx, request)
+	if o.term != nil {
+		o.retireTerm(ctx)
+	}
 	if err == nil && reply.Status != statusOK && reply.Status != statusSuperseded {
 		err = errors.New(reply.Detail)
 		o.dropCopies(ctx, o.succession.followers) // they would block the next meeting in the room
-		if o.term != nil {
-			o.retireTerm(ctx)
-		}
 	}
 	if err != nil {
 		o.m.counters.lost.Add(1)
@@ -75,9 +75,6 @@ func (o *owner) move(ctx context.Context, target *follower) error {
 		_ = checkpoint.Commit(ctx) // what is not sent here is sent after the clients resume
 	}
 	o.meeting.Abandon()
-	if o.term != nil {
-		o.retireTerm(ctx)
-	}
 	o.m.counters.moves.Add(1)
 	o.log.Info("meeting moved", "to", target.info.ID)
 	return errMoved

@@ -63,6 +63,8 @@ func (o *owner) run(ctx context.Context, previous *owner) {
 		next = o.succession.followers[0].info.ID
 	case errors.Is(err, errEnded):
 		o.finish(ctx)
+	case o.abandoned.Load():
+		o.abandon(err)
 	case ctx.Err() != nil && o.term == nil:
 		_ = o.meeting.Release(context.WithoutCancel(ctx)) // the clients are told of the shutdown
 	case ctx.Err() != nil:
@@ -152,10 +154,8 @@ func (o *owner) reconfigure(ctx context.Context) error {
 // held while there are any, because a standby must know a session before its first offer is sent.
 func (o *owner) adopt(ctx context.Context, wanted []*follower) (removed []*follower) {
 	removed, changed := o.succession.replace(wanted)
-	if changed && !o.m.suspended.Load() {
-		if err := o.meeting.SetStandbys(ctx, o.succession.infos()); err != nil {
-			o.log.Debug("standby candidates not set", "err", err) // the meeting has just ended
-		}
+	if o.succession.unannounced = o.succession.unannounced || changed; o.succession.unannounced && !o.m.suspended.Load() {
+		o.succession.unannounced = o.meeting.SetStandbys(ctx, o.succession.infos()) != nil
 	}
 	if hold := len(wanted) > 0; hold && !o.holding {
 		o.meeting.Hold()

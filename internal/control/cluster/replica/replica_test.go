@@ -91,6 +91,25 @@ func TestAStandbyThatAloneLosesTheOwnerDoesNotTakeOver(t *testing.T) {
 	})
 }
 
+func TestAWitnessThatTheStandbyCannotReachIsPassedOver(t *testing.T) {
+	simulate(t, 4, func(s *simulation) {
+		s.net.setCut("b", "c", true)
+		s.run(2 * hangTimeout)
+		s.kill("c") // the witness of the first term
+		s.start("c")
+		s.kill("d")
+		s.run(time.Second)
+		s.start("d")
+		s.run(3 * time.Second)
+		s.want("a", "b")
+		s.kill("a")
+		s.run(time.Second)
+		if live := s.live(); len(live) != 1 || live[0].p.id != "b" {
+			t.Errorf("the meeting runs on %v, want b", live)
+		}
+	})
+}
+
 func TestGossipCausesNoTakeover(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		s.setState("a", node.Failed)

@@ -11,16 +11,19 @@ import (
 // succession is the ordered list of a meeting's standbys. Their ICE candidates have been offered
 // with priorities in this order, so a standby keeps its position for as long as it is usable.
 type succession struct {
-	followers  []*follower
-	inherited  []node.ID             // the previous owner's list, until the first choice
-	passedOver map[node.ID]time.Time // until when
-	refreshing int                   // participants whose ICE restart is under way
+	followers   []*follower
+	inherited   []node.ID             // the previous owner's list, until the first choice
+	passedOver  map[node.ID]time.Time // until when
+	unannounced bool                  // the meeting does not have this list yet
+	refreshing  int                   // participants whose ICE restart is under way
 }
 
 // follower is a standby as the owner sees it.
 type follower struct {
 	info node.Info
 	conn *conn
+
+	witnessRefusals map[node.ID]int // how often it could not reach each proposed witness
 
 	acknowledged kind      // the last request that it accepted
 	sent         iceState  // of the last ICE-only checkpoint; zero if it holds keys

@@ -17,7 +17,7 @@ type ownerTerm struct {
 // beginTerm makes a standby the hot one, if there is a witness. Until a checkpoint is sent the
 // standby cannot take over, so a failure needs no undoing. Each attempt has its own generation.
 func (o *owner) beginTerm(ctx context.Context, standby *follower) {
-	witness := o.m.chooseWitness(standby.info)
+	witness := o.m.chooseWitness(standby)
 	if witness == nil {
 		return
 	}
@@ -30,6 +30,10 @@ func (o *owner) beginTerm(ctx context.Context, standby *follower) {
 	o.term = &ownerTerm{standby: standby, witness: witness}
 	reply, err = standby.conn.call(ctx, message{Kind: kindAppoint, Term: o.id, Peer: witness.peer})
 	if err != nil || reply.Status != statusOK {
+		if standby.witnessRefusals == nil {
+			standby.witnessRefusals = map[node.ID]int{}
+		}
+		standby.witnessRefusals[witness.peer]++
 		o.retireTerm(ctx)
 		return
 	}
@@ -71,16 +75,17 @@ func (o *owner) retireTerm(ctx context.Context) {
 	o.m.tasks.Go(func() { o.m.peers.ask(ctx, witness, message{Kind: kindRetire, Term: id}) })
 }
 
-// chooseWitness returns the connection to a third node, or nil. It prefers one that does not fail
-// together with the owner or the standby, and one that is not about to be restarted.
-func (m *Manager) chooseWitness(standby node.Info) (best *conn) {
-	self, lowest := m.cfg.Members.Self(), 0
+// chooseWitness returns the connection to a third node, or nil. It prefers one that the standby can
+// reach, then one that does not fail together with the owner or the standby, and then one that is
+// not about to be restarted.
+func (m *Manager) chooseWitness(f *follower) (best *conn) {
+	self, standby, lowest := m.cfg.Members.Self(), f.info, 0
 	for _, member := range m.cfg.Members.List() {
 		c := m.peers.get(member.ID)
 		if c == nil || member.ID == standby.ID || member.State == node.Left {
 			continue
 		}
-		cost := 0
+		cost := f.witnessRefusals[member.ID] << 4
 		for weight, applies := range []bool{
 			member.Region != self.Region,
 			member.State != node.Alive,
