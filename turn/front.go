@@ -58,7 +58,8 @@ type request struct {
 // receive judges a frame: what the library is to have of it, and what is to be answered at once.
 func (s *Server) receive(b []byte, from source) (forward, answer []byte) {
 	if isChannelData(b) {
-		return s.channelData(b, from), nil
+		s.relayChannelData(b, from)
+		return nil, nil
 	}
 	var m stun.Message
 	if m.Parse(b) != nil {
@@ -140,40 +141,30 @@ func unknownAttributes(raw []byte, understood map[stun.AttrType]bool) (unknown [
 	return unknown
 }
 
-// channelData lets through what a channel may carry (RFC 8656 §12.6).
-func (s *Server) channelData(b []byte, from source) []byte {
+// relayChannelData sends the payload to the channel's peer (RFC 8656 §12.6). The server knows the
+// channels itself, which spares these packets the cost of pion/turn.
+func (s *Server) relayChannelData(b []byte, from source) {
 	if len(b) < 4 || len(b) < 4+int(binary.BigEndian.Uint16(b[2:])) {
 		s.counters.malformed.Add(1)
-		return nil
+		return
 	}
 	a := s.table.get(from.key)
 	if a == nil {
 		s.counters.strayChannelData.Add(1)
-		return nil
+		return
 	}
 	if a.at().key != from.key {
 		s.arrive(a, from.key)
 	}
-	if other := a.other.Load(); other != nil {
-		if _, mine := a.peerOf(binary.BigEndian.Uint16(b)); !mine {
-			a = other
-		}
+	number := binary.BigEndian.Uint16(b)
+	to, bound := a.peerOf(number)
+	if other := a.other.Load(); !bound && other != nil {
+		a = other
+		to, bound = a.peerOf(number)
 	}
-	return s.hand(b, a, from, false)
-}
-
-// asIndication writes ChannelData as the Send indication that means the same.
-func (s *Server) asIndication(b []byte, k key) []byte {
-	a := s.table.get(k)
-	if a == nil {
-		return nil
+	if bound {
+		a.rel.peers.relay(b[4:][:binary.BigEndian.Uint16(b[2:])], to, false)
 	}
-	to, ok := a.peerOf(binary.BigEndian.Uint16(b))
-	if !ok {
-		return nil
-	}
-	m := newMessage(stun.NewType(methodSend, stun.ClassIndication), stun.TxID{})
-	return m.addXORAddress(attrXORPeerAddress, to).add(attrData, b[4:4+binary.BigEndian.Uint16(b[2:])])
 }
 
 // challenge asks for credentials (RFC 8489 §9.2.4), with no more than what must be in it: anybody gets one, and it is longer than

@@ -1,8 +1,8 @@
 package turn
 
 import (
-	"encoding/binary"
 	"net"
+	"net/netip"
 	"runtime"
 
 	"github.com/sotto-edge/sotto/internal/offheap"
@@ -12,44 +12,27 @@ import (
 // pion/turn has fixed buffers: it truncates a peer's datagram at 1600 bytes, and drops a client's
 // frame at mtu. Larger datagrams therefore bypass it, under the same permissions and limits.
 
-// largeFrame is the size from which a client's frame bypasses pion/turn. It leaves room for padding.
+// largeFrame is the size from which a Send indication bypasses pion/turn. It leaves room for padding.
 const largeFrame = mtu - 8
 
 // maxDatagram holds any UDP payload.
 const maxDatagram = 1 << 16
 
-// sendLarge relays the payload of a ChannelData message or Send indication to its peer.
+// sendLarge relays the payload of a Send indication to its peer.
 func (a *allocation) sendLarge(frame []byte, dontFragment bool) {
-	socket, isUDP := a.rel.under.(net.PacketConn)
-	peer, payload := a.parseOutgoing(frame)
-	if !isUDP || peer == nil {
+	var m stun.Message
+	if a.rel.tcp || m.Parse(frame) != nil {
 		a.home.counters.malformed.Add(1)
 		return
-	}
-	a.rel.whole.Store(dontFragment)
-	_, _ = (&peers{PacketConn: socket, relayed: a.rel}).WriteTo(payload, peer) // it counts failures
-}
-
-// parseOutgoing returns a nil peer if the channel is not bound or an attribute is missing.
-func (a *allocation) parseOutgoing(frame []byte) (peer *net.UDPAddr, payload []byte) {
-	if isChannelData(frame) {
-		to, bound := a.peerOf(binary.BigEndian.Uint16(frame))
-		if !bound {
-			return nil, nil
-		}
-		return net.UDPAddrFromAddrPort(to), frame[4:][:binary.BigEndian.Uint16(frame[2:])]
-	}
-	var m stun.Message
-	if m.Parse(frame) != nil {
-		return nil, nil
 	}
 	address, _ := m.Attr(attrXORPeerAddress)
 	to, hasPeer := m.ParseXORAddress(address)
 	payload, hasData := m.Attr(attrData)
 	if !hasPeer || !hasData {
-		return nil, nil
+		a.home.counters.malformed.Add(1)
+		return
 	}
-	return net.UDPAddrFromAddrPort(to), payload
+	a.rel.peers.relay(payload, netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), dontFragment)
 }
 
 // readFitting reads the next datagram that fits b, and delivers larger ones to the client itself.

@@ -90,7 +90,8 @@ func (r relays) AllocatePacketConn(c pion.AllocateListenerConfig) (net.PacketCon
 		}
 		return nil, nil, err
 	}
-	return &peers{PacketConn: conn, relayed: at}, net.UDPAddrFromAddrPort(at.told), nil
+	at.peers = &peers{PacketConn: conn, relayed: at}
+	return at.peers, net.UDPAddrFromAddrPort(at.told), nil
 }
 
 // AllocateListener implements pion's RelayAddressGenerator.
@@ -164,6 +165,7 @@ type relayed struct {
 	server      *Server
 	user        *user
 	under       io.Closer // the socket
+	peers       *peers    // the socket behind permissions and limits; nil for TCP
 	tcp         bool
 	local, told netip.AddrPort
 	alloc       atomic.Pointer[allocation] // nil until it is one
@@ -233,16 +235,23 @@ type peers struct {
 // reached is the route to a peer under one topology.
 type reached struct {
 	netip.AddrPort
+	addr     *net.UDPAddr
 	topology *topology
 	route    peerRoute
 	own      bool // the peer may be a relayed address of this server, which then takes precedence
 }
 
-// WriteTo relays to a peer.
+// WriteTo relays the payload of a Send indication for pion/turn.
 func (p *peers) WriteTo(b []byte, addr net.Addr) (int, error) {
-	a, to := p.alloc.Load(), addrPort(addr)
+	p.relay(b, addrPort(addr), p.whole.Swap(false))
+	return len(b), nil
+}
+
+// relay sends a payload to a peer, and counts failures. With whole, it is not fragmented.
+func (p *peers) relay(b []byte, to netip.AddrPort, whole bool) {
+	a := p.alloc.Load()
 	if a == nil {
-		return len(b), nil
+		return
 	}
 	peer := p.findRoute(to)
 	var target *relayed
@@ -252,14 +261,14 @@ func (p *peers) WriteTo(b []byte, addr net.Addr) (int, error) {
 	if target == nil && peer.route == routeRefused || !a.allows(to.Addr()) {
 		a.refused.Add(1)
 		p.server.counters.refused.Add(1)
-		return len(b), nil
+		return
 	}
 	if !a.spend(len(b)) {
-		return len(b), nil
+		return
 	}
 	a.up.add(len(b))
 	p.server.relayed.up.add(len(b))
-	whole, sent := p.whole.Swap(false) && !p.dontFragment, true
+	sent := true
 	switch {
 	case target != nil:
 		target.deliver(p.told, b)
@@ -268,12 +277,11 @@ func (p *peers) WriteTo(b []byte, addr net.Addr) (int, error) {
 	case peer.route == routeMedia && p.server.cfg.Media != nil:
 		sent = p.server.cfg.Media.Deliver(p.told, to, b)
 	default:
-		sent = p.send(b, addr, whole)
+		sent = p.send(b, peer.addr, whole && !p.dontFragment)
 	}
 	if !sent {
 		p.server.counters.sendErrors.Add(1)
 	}
-	return len(b), nil
 }
 
 // send writes to the socket; with whole, without fragmentation.
@@ -292,7 +300,7 @@ func (p *peers) findRoute(to netip.AddrPort) *reached {
 		return last
 	}
 	rules := p.user.realm.Peers
-	peer := &reached{AddrPort: to, topology: t, route: t.routeOutside(rules, to)}
+	peer := &reached{AddrPort: to, addr: net.UDPAddrFromAddrPort(to), topology: t, route: t.routeOutside(rules, to)}
 	if to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && !rules.Denied(to.Addr()) {
 		peer.own = t.isOwn(to.Addr()) || p.server.network.relays.find(told{addr: to}) != nil || to.Addr() == p.told.Addr()
 	}

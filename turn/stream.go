@@ -164,25 +164,9 @@ func (st *stream) Read(b []byte) (int, error) {
 		if forward == nil || len(forward) >= mtu-4 {
 			continue
 		}
-		if isChannelData(forward) && len(forward) < shortest {
-			if forward = st.server.asIndication(forward, st.source.key); forward == nil {
-				continue
-			}
-		}
-		n := copy(b, forward)
-		if isChannelData(forward) {
-			for n%4 != 0 { // over DTLS it need not be padded, but the library wants it so
-				b[n] = 0
-				n++
-			}
-		}
-		return n, nil
+		return copy(b, forward), nil
 	}
 }
-
-// shortest is the length of the shortest frame that the library finds in a stream: it waits for more than the 8 bytes that a
-// channel's shortest have.
-const shortest = 12
 
 // next returns the next frame, which stays at the head of the buffer.
 func (st *stream) next() ([]byte, error) {

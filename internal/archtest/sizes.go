@@ -35,7 +35,7 @@ var Oversized = Exceptions{
 		"sfu/transport.Session":            71,
 		"signaling.Service":                44,
 		"signaling/internal/fake.Endpoint": 32,
-		"turn.Server":                      43,
+		"turn.Server":                      42,
 	},
 	Fields: map[string]int{
 		"bench/sfu.Result":              63,

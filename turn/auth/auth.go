@@ -74,7 +74,9 @@ type Config struct {
 }
 
 // Authority holds the credentials of a realm. It is safe for concurrent use.
-type Authority struct{ current *atomic.Pointer[credentialSet] }
+type Authority struct {
+	current *atomic.Pointer[credentialSet]
+}
 
 // credentialSet is immutable.
 type credentialSet struct {
