@@ -134,7 +134,7 @@ func TestViewerThatOffers(t *testing.T) {
 	f := start(t)
 	view, a := f.offered("whep", clientOffer(sfu.RecvOnly))
 	want := `a sendonly  opus:120/0(stereo=1;sprop-stereo=1)[transport-cc] 9 11 rids=[] ssrc=true rtx=false
-v sendonly  H264:102/103(packetization-mode=1; profile-level-id=42e01f)[nack nack pli] VP8:51/0()[] 9 rids=[] ssrc=true rtx=true
+v sendonly  H264:102/103(packetization-mode=1;profile-level-id=42e01f)[nack nack pli] VP8:51/0()[] 9 rids=[] ssrc=true rtx=true
 `
 	if diff := cmp.Diff(want, describe(a)); diff != "" {
 		t.Errorf("answer (-want +got):\n%s", diff)

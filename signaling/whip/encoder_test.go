@@ -15,10 +15,10 @@ import (
 
 	"github.com/pion/dtls/v3"
 	"github.com/pion/rtp"
+	"github.com/pion/srtp/v3"
 
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/udp"
-	"github.com/sotto-edge/sotto/perc/srtp"
 	"github.com/sotto-edge/sotto/sfu/transport/handshake"
 )
 
@@ -98,11 +98,9 @@ func (w *world) connectEncoder(name string) *encoder {
 	defer cancel()
 	must(e.conn.HandshakeContext(ctx))
 	state, _ := e.conn.ConnectionState()
-	material, err := state.ExportKeyingMaterial("EXTRACTOR-dtls_srtp", nil, srtp.AES128CMHMACSHA1_80.ExporterLen())
-	must(err)
-	_, keys, err := srtp.SplitExported(srtp.AES128CMHMACSHA1_80, material)
-	must(err)
-	e.send, err = srtp.New(keys, srtp.Sender)
+	cfg := srtp.Config{Profile: srtp.ProtectionProfileAes128CmHmacSha1_80}
+	must(cfg.ExtractSessionKeysFromDTLS(&state, false))
+	e.send, err = srtp.CreateContext(cfg.Keys.LocalMasterKey, cfg.Keys.LocalMasterSalt, cfg.Profile)
 	must(err)
 	return e
 }
@@ -124,11 +122,7 @@ func (e *encoder) sendFrameAt(timestamp uint32, units ...[]byte) {
 		if err != nil {
 			e.t.Fatal(err)
 		}
-		stream, err := e.send.Stream(7, 0)
-		if err != nil {
-			e.t.Fatal(err)
-		}
-		sealed, err := e.send.SealRTP(stream, e.sequence, header, unit)
+		sealed, err := e.send.EncryptRTP(nil, append(header, unit...), nil)
 		if err != nil {
 			e.t.Fatal(err)
 		}
