@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -114,6 +115,14 @@ func TestDenyPeersClosesRelayedAddresses(t *testing.T) {
 	a, b := l.dial("udp", server, "ann").Allocate(UDP), l.dial("udp", server, "bob").Allocate(UDP)
 	a.Expect(403, stun.MethodCreatePermission, Peer(b.Relayed))
 	a.Expect(403, stun.MethodChannelBind, Channel(0x4000), Peer(b.Relayed))
+}
+
+// coturn's guides deny the IPv4-mapped range, which here means every IPv4 peer.
+func TestDenyingMappedAddressesWarns(t *testing.T) {
+	out, err := exec.Command(suite.Binary(t), "config", "check", "testdata/deny-mapped.toml").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "denies the IPv4 peers 0.0.0.0/0") {
+		t.Errorf("config check: %v\n%s", err, out)
+	}
 }
 
 // Two peer connections that may use only relay candidates exchange a message and decode video.
