@@ -132,7 +132,7 @@ func TestNoIndexIsUsedTwice(t *testing.T) {
 			it.exceedLease()
 		},
 		"split brain": func(t *testing.T, it *indexTest) {
-			const withheld = "sotto_sfu_transport_lease_ended_total"
+			const withheld = "sotto_sfu_forward_send_errors_total"
 			before := readMetric(t, it.owner, withheld)
 			check(t, it.lab.Partition(it.owner))
 			successor, since := it.waitForTakeover()
