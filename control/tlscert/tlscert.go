@@ -22,6 +22,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
@@ -59,6 +60,8 @@ type Source struct {
 	mu    sync.Mutex // guards the rest; never held during a handshake
 	files Files
 	seen  [2]stamp
+
+	byAddress map[netip.Addr]*tls.Certificate // see findCertificate
 }
 
 // stamp tells whether a file has changed without reading it.
@@ -84,7 +87,7 @@ func New(cfg Config, log *slog.Logger) (*Source, error) {
 func (s *Source) TLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.current.Load(), nil },
+		GetCertificate: s.selectCertificate,
 		// For TLS 1.2; those of TLS 1.3 are all good and not configurable.
 		CipherSuites: []uint16{
 			tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
@@ -119,7 +122,7 @@ func (s *Source) Reload(files Files) error {
 		return err
 	}
 	before := s.current.Swap(cert)
-	s.files, s.seen = files, seen
+	s.files, s.seen, s.byAddress = files, seen, nil
 	if before != nil && bytes.Equal(before.Leaf.Raw, cert.Leaf.Raw) {
 		return nil
 	}
