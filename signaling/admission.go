@@ -129,7 +129,7 @@ func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 	case a.room.departed.Load():
 		return refuseMoved()
 	case a.room.closed:
-		return refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+		return refuseEnding()
 	case p.admitted:
 		return nil
 	case a.policy.Locked:
@@ -160,10 +160,10 @@ func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *w
 	return nil
 }
 
-// revokeHolder revokes all rejoin tokens of a holder.
-func (a *roomAdmission) revokeHolder(ctx context.Context, holder string) *wire.Error {
+// revokeHolder revokes all rejoin tokens of the holders.
+func (a *roomAdmission) revokeHolder(ctx context.Context, holders ...string) *wire.Error {
 	return a.updatePolicy(ctx, func(d *Door) {
-		d.Barred = append(d.Barred, holder)
+		d.Barred = append(d.Barred, holders...)
 		d.Barred = d.Barred[max(0, len(d.Barred)-maxBarred):]
 	})
 }

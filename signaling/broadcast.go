@@ -140,7 +140,7 @@ func (b *roomBroadcast) reserveSlot(v *viewer) (started bool, refusal *wire.Erro
 	case r.departed.Load():
 		return false, refuseMoved()
 	case r.closed:
-		return false, refuse(wire.RoomClosed, "the room was closed", "create a new meeting")
+		return false, refuseEnding()
 	case b.state.Blocked():
 		return false, refuse(wire.RoomClosed, "a host has ended the broadcast", "")
 	case b.audience != nil && len(b.audience.viewers) >= r.svc.cfg.Viewers:

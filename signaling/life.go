@@ -51,7 +51,7 @@ const (
 	RecordingStarted
 	RecordingEnded
 	MeetingOpened // the room was created; Why is OpenedByAccount, OpenedByToken or OpenedHere
-	Moderated     // a host acted on participants or on the admission policy; Why is the wire.Action, admit, refuse or door
+	Moderated     // a host acted on participants or on the admission policy; Why is the wire.Action, admit, refuse, door or end
 	EntryRefused  // a client's token was refused; Why is the wire.Code
 )
 

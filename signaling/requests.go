@@ -59,8 +59,11 @@ func (sess *Session) handle(l *Link, f wire.Frame) {
 	}
 	l.push(frame) // dropped if another connection has taken over: it asks again
 	sess.room.mu.Unlock()
-	if _, leaves := f.Request.(*wire.Leave); leaves {
+	switch reply.(type) { // these close the connection, so they follow the reply
+	case *wire.LeaveOK:
 		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseNormal, text: "left"})
+	case *wire.EndMeetingOK:
+		sess.room.endMeeting(ctx, sess)
 	}
 }
 
@@ -140,6 +143,8 @@ func (sess *Session) execute(ctx context.Context, r wire.Request) (wire.Reply, *
 		return room.encryption.handleGroupRequest(sess, r)
 	case *wire.Restart:
 		return sess.media.restart(ctx)
+	case *wire.EndMeeting:
+		return room.prepareEnd(ctx, sess)
 	case *wire.Leave:
 		return &wire.LeaveOK{}, nil
 	}

@@ -87,13 +87,20 @@ func (r *room) find(participant string) *Session {
 
 // close refuses further joins, and ends all knocks and sessions.
 func (r *room) close(ctx context.Context) {
+	r.disconnectAll(ctx, wire.LobbyClosed, ending{
+		reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedClosed}, code: wire.CloseRemoved, text: "room closed",
+	})
+}
+
+// disconnectAll ends all knocks and sessions, and refuses new ones until the room has emptied.
+func (r *room) disconnectAll(ctx context.Context, knocks wire.LobbyState, how ending) {
 	r.mu.Lock()
 	r.closed = true
 	members := slices.Collect(maps.Values(r.members))
 	r.mu.Unlock()
-	_, _ = r.lobby.resolveKnocks(ctx, nil, wire.LobbyClosed, "") // only an admission can fail
+	_, _ = r.lobby.resolveKnocks(ctx, nil, knocks, "") // only an admission can fail
 	for _, sess := range members {
-		sess.end(ending{reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedClosed}, code: wire.CloseRemoved, text: "room closed"})
+		sess.end(how)
 	}
 }
 
@@ -209,7 +216,9 @@ func (r *room) unseat(m *Session, reason wire.LeftReason) {
 		r.lingers.Stop()
 		r.lingers = nil
 	}
-	m.report(&wire.Left{Participant: string(m.participant), Reason: reason})
+	if !r.closed { // otherwise all are about to go, and would see each other being removed
+		m.report(&wire.Left{Participant: string(m.participant), Reason: reason})
+	}
 	r.clearSpeaker(m.breakoutID, m)
 	if m.breakoutID != mainRoom {
 		r.breakouts.notifyHosts()

@@ -327,11 +327,12 @@ const (
 	RemovedByHost  RemovedReason = "host"
 	RemovedByAdmin RemovedReason = "admin"
 	RemovedClosed  RemovedReason = "room_closed"
+	RemovedEnded   RemovedReason = "ended" // a host ended the meeting for all participants
 )
 
 // Values returns the known reasons.
 func (RemovedReason) Values() []string {
-	return []string{string(RemovedByHost), string(RemovedByAdmin), string(RemovedClosed)}
+	return []string{string(RemovedByHost), string(RemovedByAdmin), string(RemovedClosed), string(RemovedEnded)}
 }
 
 // RecordingEnd is the reason why a recording ended.

@@ -104,12 +104,13 @@ const (
 	LobbyAdmitted LobbyState = "admitted" // the client may join
 	LobbyRefused  LobbyState = "refused"  // denied by a host; the WebSocket closes with code 4003
 	LobbyClosed   LobbyState = "closed"   // the room was closed; the WebSocket closes too
+	LobbyEnded    LobbyState = "ended"    // a host ended the meeting; the WebSocket closes too
 	LobbyGone     LobbyState = "gone"     // the client stopped waiting; sent to hosts only
 )
 
 // Values returns the known states.
 func (LobbyState) Values() []string {
-	return []string{string(LobbyWaiting), string(LobbyAdmitted), string(LobbyRefused), string(LobbyClosed), string(LobbyGone)}
+	return []string{string(LobbyWaiting), string(LobbyAdmitted), string(LobbyRefused), string(LobbyClosed), string(LobbyGone), string(LobbyEnded)}
 }
 
 // Kind implements Request.

@@ -39,7 +39,7 @@ const (
 	CloseTooBig    = 1009 // a frame far exceeded the size limit
 	CloseTakenOver = 4001 // another connection resumed this session; do not reconnect
 	CloseSlow      = 4002 // the client read too slowly; resume
-	CloseRemoved   = 4003 // removed by a host, or the room was closed; preceded by the removed event
+	CloseRemoved   = 4003 // removed, or the meeting was ended or the room closed; preceded by the removed event
 	CloseExpired   = 4004 // the session ended on the server; join again
 	CloseMoved     = 4005 // the meeting moved to another server; resume or knock again at once
 )
@@ -69,7 +69,7 @@ func Requests() []Request {
 	return []Request{
 		&Join{}, &Resume{}, &Knock{}, &Publish{}, &Unpublish{}, &Subscribe{}, &Unsubscribe{}, &View{}, &Data{}, &Answer{}, &Mute{}, &Moderate{},
 		&Admit{}, &SetDoor{}, &SetMetadata{}, &BreakoutOpen{}, &BreakoutClose{}, &BreakoutMove{}, &RecordStart{}, &RecordStop{}, &Chat{},
-		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &Restart{}, &Leave{}, &Ping{},
+		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
 		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{},
 	}
 }
@@ -79,7 +79,7 @@ func Replies() []Reply {
 	return []Reply{
 		&JoinOK{}, &ResumeOK{}, &KnockOK{}, &PublishOK{}, &UnpublishOK{}, &SubscribeOK{}, &UnsubscribeOK{}, &ViewOK{}, &DataOK{}, &AnswerOK{},
 		&MuteOK{}, &ModerateOK{}, &AdmitOK{}, &SetDoorOK{}, &SetMetadataOK{}, &BreakoutOpenOK{}, &BreakoutCloseOK{}, &BreakoutMoveOK{}, &RecordStartOK{}, &RecordStopOK{}, &ChatOK{},
-		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &RestartOK{}, &LeaveOK{}, &PingOK{}, &Failure{},
+		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
 		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{},
 	}
 }

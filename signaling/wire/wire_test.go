@@ -302,6 +302,10 @@ func TestDocumentation(t *testing.T) {
 	check("POST /api/v1/meetings/{room}/token", &wire.TokenReply{})
 	check("POST /api/v1/meetings/{room}/code", &wire.CodeRequest{})
 	check("POST /api/v1/meetings/{room}/code", &wire.CodeReply{})
+	check("POST /api/v1/schedule", &wire.ScheduleRequest{})
+	check("POST /api/v1/schedule", &wire.ScheduledMeeting{})
+	check("GET /api/v1/schedule", &wire.Schedule{})
+	check("GET /api/v1/address", &wire.ShareAddress{})
 	check("POST /api/v1/codes", &wire.FindRequest{})
 	check("POST /api/v1/codes", &wire.FindReply{})
 	check("POST /api/v1/meetings/{room}/watch-token", &wire.WatchRequest{})
@@ -309,7 +313,7 @@ func TestDocumentation(t *testing.T) {
 	for _, values := range [][]string{
 		wire.Code("").Values(), wire.Source("").Values(), wire.Action("").Values(), wire.Role("").Values(), wire.Kind("").Values(),
 		wire.MediaState("").Values(), wire.Grade("").Values(), wire.LeftReason("").Values(), wire.RemovedReason("").Values(), wire.RecordingEnd("").Values(),
-		wire.DataState("").Values(), wire.DataReason("").Values(), wire.LobbyState("").Values(),
+		wire.DataState("").Values(), wire.DataReason("").Values(), wire.LobbyState("").Values(), wire.Recurrence("").Values(), wire.ShareProblem("").Values(),
 	} {
 		for _, v := range values {
 			if !strings.Contains(string(page), "`"+v+"`") {

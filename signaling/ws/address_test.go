@@ -112,9 +112,9 @@ func TestInvitation(t *testing.T) {
 		t.Errorf("a wrong code: status %d", status)
 	}
 	code := id.NewCode()
-	status, text := get("at=2026-12-20T19:30:00%2B09:00&for=45&title=" + url.QueryEscape("月例会; all") + "&code=" + code)
+	status, text := get("at=2026-12-20T19:30:00%2B09:00&for=45&title=" + url.QueryEscape("月例会;\r\n\u202e\u0085all") + "&code=" + code)
 	for _, line := range []string{
-		"DTSTART:20261220T103000Z", "DTEND:20261220T111500Z", `SUMMARY:月例会\; all`, "UID:" + m.Room + "@" + strings.TrimPrefix(s.URL, "https://"),
+		"DTSTART:20261220T103000Z", "DTEND:20261220T111500Z", `SUMMARY:月例会\; all`, "UID:" + m.Room + "-1797762600@sotto",
 		"URL:" + m.URL + "?at=2026-12-20T10:30:00Z&for=45", code,
 	} {
 		if status != http.StatusOK || !strings.Contains(text, line) {

@@ -48,7 +48,11 @@ func (h *Handler) joinToken(w http.ResponseWriter, r *http.Request) {
 	if !h.body(w, r, &body) {
 		return
 	}
-	t, err := h.svc.JoinToken(r.Context(), r.PathValue("room"), body)
+	issue := h.svc.JoinToken
+	if h.cfg.Schedule != nil {
+		issue = h.cfg.Schedule.JoinToken
+	}
+	t, err := issue(r.Context(), r.PathValue("room"), body)
 	if err != nil {
 		refuse(w, frontend.Status(err), err)
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/internal/ical"
+	"github.com/sotto-edge/sotto/signaling/internal/text"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -21,10 +22,14 @@ const (
 	longestTitle   = 200 // characters
 )
 
-// invitation answers with a file for calendars. All that it says stands in the request or in the address of the page: the server keeps
-// nothing of a schedule, and a title passes through.
+// invitation serves an iCalendar file: of the meeting that the query describes or, without a query,
+// of the one that an account has scheduled in the room.
 func (h *Handler) invitation(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
+	if len(q) == 0 && h.cfg.Schedule != nil {
+		h.serveScheduledCalendar(w, r)
+		return
+	}
 	e, refusal := appointment(q)
 	if refusal != nil {
 		refuse(w, frontend.Status(refusal), refusal)
@@ -41,16 +46,21 @@ func (h *Handler) invitation(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	at, length := e.Start.UTC().Format(time.RFC3339), strconv.Itoa(int(e.End.Sub(e.Start)/time.Minute))
-	e.Stamp, e.URL, e.UID = time.Now(), "https://"+r.Host+"/m/"+room+"?at="+at+"&for="+length+policy.LinkFragment(), room+"@"+r.Host
+	e.Stamp, e.URL = time.Now(), h.findLinkOrigin(r)+"/m/"+room+"?at="+at+"&for="+length+policy.LinkFragment()
+	e.UID = room + "-" + strconv.FormatInt(e.Start.Unix(), 10) + "@sotto" // a room can have many meetings
 	e.Description = e.URL
 	if code != "" {
 		e.Description += "\n" + code
 	}
+	writeCalendar(w, ical.Append(nil, e))
+}
+
+func writeCalendar(w http.ResponseWriter, file []byte) {
 	w.Header().Set("Content-Type", "text/calendar; charset=utf-8")
 	w.Header().Set("Content-Disposition", `attachment; filename="meeting.ics"`)
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	_, _ = w.Write(ical.Append(nil, e)) // a client that went away is none of ours
+	_, _ = w.Write(file) // the client may have disconnected
 }
 
 // appointment reads when a meeting is, and what it is called.
@@ -63,8 +73,8 @@ func appointment(q url.Values) (e ical.Event, refusal *wire.Error) {
 		return bad("parameter at: want an RFC 3339 time", "for example 2026-12-20T19:30:00+09:00")
 	}
 	minutes := defaultMinutes
-	if text := q.Get("for"); text != "" {
-		if minutes, err = strconv.Atoi(text); err != nil || minutes < 1 || minutes > longestMinutes {
+	if value := q.Get("for"); value != "" {
+		if minutes, err = strconv.Atoi(value); err != nil || minutes < 1 || minutes > longestMinutes {
 			return bad("parameter for: want minutes, from 1 to "+strconv.Itoa(longestMinutes), "")
 		}
 	}
@@ -73,7 +83,7 @@ func appointment(q url.Values) (e ical.Event, refusal *wire.Error) {
 	if !utf8.ValidString(e.Summary) || utf8.RuneCountInString(e.Summary) > longestTitle {
 		return bad("parameter title: want at most "+strconv.Itoa(longestTitle)+" characters", "")
 	}
-	if e.Summary == "" {
+	if e.Summary = text.Flatten(e.Summary); e.Summary == "" {
 		e.Summary = "Sotto"
 	}
 	return e, nil

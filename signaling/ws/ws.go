@@ -42,6 +42,10 @@ type Config struct {
 	WriteTimeout time.Duration
 	// Cluster routes connections to other nodes; nil on a single node.
 	Cluster Cluster
+	// Schedule serves the meetings that accounts have scheduled; nil disables its routes.
+	Schedule *signaling.Schedule
+	// ShareAddress returns the origin at which other devices can reach this server. Optional.
+	ShareAddress func() wire.ShareAddress
 }
 
 // Handler serves /ws and /api/v1/meetings.
@@ -77,9 +81,13 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 		{http.MethodPost, "/api/v1/meetings/{room}/code", h.roomCode},
 		{http.MethodGet, "/api/v1/meetings/{room}/invitation.ics", h.invitation},
 		{http.MethodPost, "/api/v1/codes", h.findRoom},
+		{http.MethodGet, "/api/v1/address", h.serveShareAddress},
 	} {
 		h.mux.HandleFunc(call.method+" "+call.path, call.handle)
 		h.mux.HandleFunc(call.path, wrongMethod(call.method))
+	}
+	if cfg.Schedule != nil {
+		h.mountSchedule()
 	}
 	h.mux.HandleFunc("/", notFound)
 	return h
@@ -87,7 +95,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes"}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address"}
 }
 
 // ServeHTTP implements http.Handler.

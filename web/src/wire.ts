@@ -29,7 +29,7 @@ export const closeCodes = {
   takenOver: 4001,
   /** the client read too slowly; resume */
   slow: 4002,
-  /** removed by a host, or the room was closed; preceded by the removed event */
+  /** removed, or the meeting was ended or the room closed; preceded by the removed event */
   removed: 4003,
   /** the session ended on the server; join again */
   expired: 4004,
@@ -418,6 +418,11 @@ export interface RestartRequest {
 /** LeaveRequest ends the session immediately. The server replies and closes the WebSocket with code 1000. */
 export interface LeaveRequest {
   type: "leave";
+}
+
+/** EndMeetingRequest ends the meeting for all participants. The room stays open for later meetings. Hosts only. */
+export interface EndMeetingRequest {
+  type: "end";
 }
 
 /** PingRequest checks that the server is reachable. It exists because browsers cannot send WebSocket pings. */
@@ -910,6 +915,11 @@ export interface LeaveOK {
   type: "leave.ok";
 }
 
+/** EndMeetingOK confirms the request. The removed event follows. */
+export interface EndMeetingOK {
+  type: "end.ok";
+}
+
 /** PingOK is the reply to a ping. */
 export interface PingOK {
   type: "ping.ok";
@@ -1206,7 +1216,8 @@ export interface RemovedEvent {
 export type RemovedReason =
   | "host"
   | "admin"
-  | "room_closed";
+  | "room_closed"
+  | "ended";
 
 /**
  * ClosingEvent reports that the server is shutting down. The WebSocket then closes with code 1001. The session cannot
@@ -1236,7 +1247,8 @@ export type LobbyState =
   | "admitted"
   | "refused"
   | "closed"
-  | "gone";
+  | "gone"
+  | "ended";
 
 /** KnockedEvent notifies the hosts that a client has entered the lobby. */
 export interface KnockedEvent {
@@ -1492,6 +1504,72 @@ export interface WatchReply {
   expiresAt: number;
 }
 
+/** ScheduleRequest is the body of POST /api/v1/schedule. */
+export interface ScheduleRequest {
+  /** One line of text, shown to everyone who has the link. At most 200 characters. */
+  title: string;
+  /** Local time of the first occurrence, as in "2027-03-01T09:30". At most 16 bytes. */
+  start: string;
+  /** IANA time zone of start, as in "Europe/Berlin". At most 64 bytes. */
+  timeZone: string;
+  /** Duration of each occurrence. */
+  minutes: number;
+  /** Omitted for a single meeting. */
+  repeat?: Recurrence;
+  /** With repeat: the last local date on which the meeting may occur, as in "2027-06-30". At most 10 bytes. */
+  repeatUntil?: string;
+}
+
+/** Recurrence is the rule by which a scheduled meeting repeats. */
+export type Recurrence =
+  | "daily"
+  | "weekdays"
+  | "weekly"
+  | "biweekly"
+  | "monthly";
+
+/** Schedule is the response to GET /api/v1/schedule and GET /api/v1/meetings/{room}/schedule. */
+export interface Schedule {
+  /** In the order of their next occurrence. */
+  meetings: ScheduledMeeting[];
+}
+
+/** ScheduledMeeting is a meeting, or a series of meetings, that an account has scheduled. */
+export interface ScheduledMeeting {
+  /** Room id. */
+  room: string;
+  title: string;
+  /** Start of the current or next occurrence, or else of the last one, in Unix milliseconds. */
+  at: number;
+  /** Duration of each occurrence. */
+  minutes: number;
+  /** IANA time zone in which the meeting keeps its time of day. */
+  timeZone: string;
+  /** Omitted for a single meeting. */
+  repeat?: Recurrence;
+  /** Start of the last occurrence, in Unix milliseconds. */
+  lastAt: number;
+  /** The meeting code. */
+  code: string;
+  /** For the organizer only: a token that grants the host role. */
+  hostToken?: string;
+}
+
+/** ShareAddress is the response to GET /api/v1/address. Exactly one field is set. */
+export interface ShareAddress {
+  /** The origin at which other devices can reach the server, as in "https://192.168.1.20:8443". */
+  url?: string;
+  /** Why there is no such origin. */
+  problem?: ShareProblem;
+}
+
+/** ShareProblem is the reason why a server has no address for other devices. */
+export type ShareProblem =
+  | "loopback"
+  | "offline"
+  | "certificate"
+  | "forwarded";
+
 /** HTTPError is the body of every HTTP response with status 400 or above. */
 export interface HTTPError {
   error: WireError;
@@ -1532,6 +1610,7 @@ export type ClientRequest =
   | CaptionsRequest
   | RestartRequest
   | LeaveRequest
+  | EndMeetingRequest
   | PingRequest
   | SetEncryptionRequest
   | E2EEKeyRequest
@@ -1572,6 +1651,7 @@ export type ServerReply =
   | CaptionsOK
   | RestartOK
   | LeaveOK
+  | EndMeetingOK
   | PingOK
   | Failure
   | SetEncryptionOK
@@ -1656,6 +1736,7 @@ export interface ReplyTo {
   "captions": CaptionsOK;
   "restart": RestartOK;
   "leave": LeaveOK;
+  "end": EndMeetingOK;
   "ping": PingOK;
   "encryption": SetEncryptionOK;
   "e2ee.key": E2EEKeyOK;

@@ -194,6 +194,10 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	mux := http.NewServeMux()
 	hosts, distrustLoopback := origins(cfg.Server.URL), !cfg.Server.LoopbackTrusted()
 	socketConfig := ws.Config{Origins: hosts, Embedders: cfg.Server.Embedders, DistrustLoopback: distrustLoopback}
+	socketConfig.ShareAddress = shareAddress{cfg.Server.URL, port.Addr().(*net.TCPAddr).AddrPort(), listLANAddresses, cert.CoversAddress}.find
+	if socketConfig.Schedule, err = signaling.NewSchedule(m.service, m.rooms); err != nil {
+		return nil, err
+	}
 	if routes != nil {
 		socketConfig.Cluster = routes
 	}

@@ -2,6 +2,7 @@
 package ical
 
 import (
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -15,19 +16,20 @@ type Event struct {
 	Summary     string
 	Description string
 	URL         string // where it takes place
+	Recurrence  Recurrence
 }
 
 // Append appends the calendar with the event to dst. It has no METHOD: those of RFC 5546 want an organizer with an address.
 func Append(dst []byte, e Event) []byte {
-	for _, l := range [][2]string{
+	for _, l := range slices.Concat([][2]string{
 		{"BEGIN", "VCALENDAR"},
 		{"VERSION", "2.0"},
 		{"PRODID", "-//Sotto//Meetings//EN"},
+	}, describeZone(e), [][2]string{
 		{"BEGIN", "VEVENT"},
 		{"UID", escape(e.UID)},
 		{"DTSTAMP", utc(e.Stamp)},
-		{"DTSTART", utc(e.Start)},
-		{"DTEND", utc(e.End)},
+	}, describeTimes(e), [][2]string{
 		{"SUMMARY", escape(e.Summary)},
 		{"DESCRIPTION", escape(e.Description)},
 		{"LOCATION", escape(e.URL)},
@@ -39,7 +41,7 @@ func Append(dst []byte, e Event) []byte {
 		{"END", "VALARM"},
 		{"END", "VEVENT"},
 		{"END", "VCALENDAR"},
-	} {
+	}) {
 		dst = fold(dst, l[0]+":"+l[1])
 	}
 	return dst

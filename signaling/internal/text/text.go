@@ -35,6 +35,11 @@ func Name(s string) (string, error) {
 	return s, Lines(s)
 }
 
+// Flatten returns a text as one line, with a space in place of each run of control characters.
+func Flatten(s string) string {
+	return strings.TrimSpace(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r == '\n' || r == '\t' || control(r) }), " "))
+}
+
 // Lines checks a text that may have line breaks and tabs.
 func Lines(s string) error {
 	if strings.TrimSpace(s) == "" {

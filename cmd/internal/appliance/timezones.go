@@ -1,0 +1,3 @@
+package appliance
+
+import _ "time/tzdata" // recurring meetings need time zones, and minimal containers have no zoneinfo

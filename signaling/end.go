@@ -1,0 +1,50 @@
+package signaling
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// prepareEnd authorizes a host's request to end the meeting, and revokes the rejoin tokens of the
+// participants, so that the next meeting starts with its lobby and without this meeting's roles.
+// The caller queues the reply and then calls endMeeting.
+func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire.Error) {
+	if refusal := host.authorizeModeration(ctx); refusal != nil {
+		return nil, refusal
+	}
+	var holders []string
+	r.mu.Lock()
+	for _, sess := range r.seated {
+		if !sess.direct {
+			holders = append(holders, sess.principal.Person())
+		}
+	}
+	r.mu.Unlock()
+	// A host must be able to end the meeting while the database is down.
+	if refusal := r.admission.revokeHolder(ctx, holders...); refusal != nil {
+		r.log.Warn("signaling: rejoin tokens not revoked", slog.String("room", r.id), slog.String("error", refusal.Message))
+	}
+	return &wire.EndMeetingOK{}, nil
+}
+
+// endMeeting disconnects all participants, viewers and waiting clients. The next join starts a new
+// meeting.
+func (r *room) endMeeting(ctx context.Context, host *Session) {
+	if r.departed.Load() {
+		return // the client repeats its request to the new owner
+	}
+	host.moderated("end", nil)
+	r.log.Info("signaling: meeting ended by a host", slog.String("room", r.id), slog.String("by", string(host.participant)))
+	r.encryption.dismissJoiningConnector()
+	r.disconnectAll(ctx, wire.LobbyEnded, ending{
+		reason: wire.LeftRemoved, final: &wire.Removed{Reason: wire.RemovedEnded}, code: wire.CloseRemoved, text: "meeting ended",
+	})
+}
+
+// refuseEnding answers a client that arrives while a meeting's sessions are being ended. Its retry
+// starts a new meeting, or finds the room closed in the Directory.
+func refuseEnding() *wire.Error {
+	return &wire.Error{Code: wire.Unavailable, Message: "the previous meeting is ending", Hint: "try again", RetryAfterMs: 250}
+}

@@ -1,0 +1,219 @@
+package signaling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/signaling/internal/ical"
+	"github.com/sotto-edge/sotto/signaling/internal/recurrence"
+	"github.com/sotto-edge/sotto/signaling/internal/text"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+const maxScheduledMinutes = 24 * 60
+
+// Schedule manages the meetings that accounts have scheduled. Its state is in the database, so any
+// node can serve any call. The calling account comes from Config.Accounts.
+type Schedule struct {
+	svc   *Service
+	store scheduleStore
+}
+
+// NewSchedule returns the Schedule of a Service whose Directory is rooms, which must have a store.
+func NewSchedule(svc *Service, rooms *Rooms) (*Schedule, error) {
+	if rooms.db == nil {
+		return nil, errors.New("signaling: a schedule requires a store")
+	}
+	return &Schedule{svc, scheduleStore{rooms}}, nil
+}
+
+// Create schedules a meeting in a new room with a lobby. The caller must be allowed to create
+// meetings.
+func (s *Schedule) Create(ctx context.Context, c Caller, q wire.ScheduleRequest) (wire.ScheduledMeeting, error) {
+	account, err := s.requireAccount(ctx)
+	if err != nil {
+		return wire.ScheduledMeeting{}, err
+	}
+	e, refusal := newScheduleEntry(q, account)
+	if refusal != nil {
+		return wire.ScheduledMeeting{}, refusal
+	}
+	if err := s.store.checkLimit(ctx, account); err != nil { // before a room and a code are stored
+		return wire.ScheduledMeeting{}, s.svc.public(err, "schedule the meeting")
+	}
+	opened, err := s.svc.OpenMeeting(ctx, c, wire.MeetingRequest{Lobby: true})
+	if err != nil {
+		return wire.ScheduledMeeting{}, err
+	}
+	e.room = opened.Room
+	if e.code, _, err = s.svc.cfg.Addresses.Code(ctx, e.room, e.ends.Add(CodeLife)); err != nil {
+		return wire.ScheduledMeeting{}, s.svc.public(err, "create a meeting code")
+	}
+	if err := s.store.insert(ctx, e); err != nil {
+		return wire.ScheduledMeeting{}, s.svc.public(err, "schedule the meeting")
+	}
+	return s.describe(ctx, e)
+}
+
+func newScheduleEntry(q wire.ScheduleRequest, account string) (scheduleEntry, *wire.Error) {
+	var err error
+	if q.Title, err = text.Name(q.Title); err != nil {
+		return scheduleEntry{}, refuse(wire.BadRequest, "field title: "+err.Error(), "")
+	}
+	if q.Minutes < 1 || q.Minutes > maxScheduledMinutes {
+		return scheduleEntry{}, refuse(wire.BadRequest, fmt.Sprintf("field minutes: want 1 to %d", maxScheduledMinutes), "")
+	}
+	series, err := recurrence.Expand(q)
+	if err != nil {
+		return scheduleEntry{}, refuse(wire.BadRequest, err.Error(), "")
+	}
+	e := scheduleEntry{ScheduleRequest: q, account: account, uid: id.New("m_") + "@sotto"}
+	e.ends = series.Last().Add(e.length())
+	switch now := time.Now(); {
+	case !e.ends.After(now):
+		return e, refuse(wire.BadRequest, "field start: the meeting is in the past", "")
+	case series.Last().After(now.Add(Farthest)):
+		return e, refuse(wire.BadRequest, "the last occurrence is too far in the future", "schedule a meeting at most 400 days ahead")
+	}
+	return e, nil
+}
+
+// List returns the calling account's meetings that are not over.
+func (s *Schedule) List(ctx context.Context) (wire.Schedule, error) {
+	account, err := s.requireAccount(ctx)
+	if err != nil {
+		return wire.Schedule{}, err
+	}
+	entries, err := s.store.listUpcoming(ctx, account)
+	if err != nil {
+		return wire.Schedule{}, s.svc.public(err, "read the schedule")
+	}
+	return s.describeAll(ctx, entries...)
+}
+
+// Find returns the meeting that is scheduled in a room, if any, to any caller that knows the room id.
+func (s *Schedule) Find(ctx context.Context, room string) (wire.Schedule, error) {
+	e, err := s.lookup(ctx, room)
+	switch {
+	case isUnscheduled(err):
+		return s.describeAll(ctx)
+	case err != nil:
+		return wire.Schedule{}, s.svc.public(err, "read the schedule")
+	}
+	return s.describeAll(ctx, e)
+}
+
+// Cancel deletes a meeting of the calling account and closes its room to further joins.
+func (s *Schedule) Cancel(ctx context.Context, room string) error {
+	account, err := s.requireAccount(ctx)
+	if err != nil {
+		return err
+	}
+	e, err := s.lookup(ctx, room)
+	switch {
+	case isUnscheduled(err):
+		return errUnscheduled
+	case err == nil && e.account != account:
+		return refuse(wire.Forbidden, "only the organizer may cancel the meeting", "")
+	case err == nil:
+		err = s.store.cancel(ctx, e.room)
+	}
+	if err != nil {
+		return s.svc.public(err, "cancel the meeting")
+	}
+	return nil
+}
+
+var errUnscheduled = refuse(wire.NotFound, "no meeting is scheduled in this room", "")
+
+// JoinToken is Service.JoinToken, except that the organizer needs no host token.
+func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenRequest) (wire.TokenReply, error) {
+	if account := s.svc.cfg.Accounts.Account(ctx); account != "" && q.HostToken == "" {
+		// Errors are left to Service.JoinToken, which admits to a running meeting without the database.
+		if e, err := s.lookup(ctx, room); err == nil && e.account == account {
+			if q.HostToken, err = s.svc.cfg.Auth.IssueHost(ctx, e.room, e.ends); err != nil {
+				return wire.TokenReply{}, s.svc.public(err, "issue a token")
+			}
+		}
+	}
+	return s.svc.JoinToken(ctx, room, q)
+}
+
+// Calendar returns the iCalendar file of the meeting that is scheduled in a room. The link in it
+// starts with origin.
+func (s *Schedule) Calendar(ctx context.Context, room, origin string) ([]byte, error) {
+	e, err := s.lookup(ctx, room)
+	if isUnscheduled(err) {
+		return nil, errUnscheduled
+	}
+	if err != nil {
+		return nil, s.svc.public(err, "read the schedule")
+	}
+	series, err := recurrence.Expand(e.ScheduleRequest)
+	if err != nil {
+		return nil, s.svc.public(err, "read the schedule")
+	}
+	policy, err := Encryption{s.svc}.Policy(ctx, e.room)
+	if err != nil {
+		return nil, err
+	}
+	link := origin + "/m/" + e.room + policy.LinkFragment()
+	return ical.Append(nil, ical.Event{
+		UID: e.uid, Stamp: time.Now(), Start: series.Starts[0], End: series.Starts[0].Add(e.length()),
+		Summary: e.Title, Description: link + "\n" + e.code, URL: link,
+		Recurrence: ical.Recurrence{Rule: series.Rule, Zone: series.Zone, FirstLocal: series.FirstLocal, Last: series.Last()},
+	}), nil
+}
+
+func (s *Schedule) requireAccount(ctx context.Context) (string, error) {
+	account := s.svc.cfg.Accounts.Account(ctx)
+	if account == "" {
+		return "", refuse(wire.Unauthorized, "the schedule requires an account", "sign in")
+	}
+	return account, nil
+}
+
+func (s *Schedule) lookup(ctx context.Context, room string) (scheduleEntry, error) {
+	canonical, err := s.svc.cfg.Directory.Lookup(ctx, room)
+	if err != nil {
+		return scheduleEntry{}, err
+	}
+	return s.store.findRoom(ctx, canonical)
+}
+
+func (s *Schedule) describeAll(ctx context.Context, entries ...scheduleEntry) (wire.Schedule, error) {
+	meetings := make([]wire.ScheduledMeeting, len(entries))
+	for i, e := range entries {
+		var err error
+		if meetings[i], err = s.describe(ctx, e); err != nil {
+			return wire.Schedule{}, err
+		}
+	}
+	slices.SortFunc(meetings, func(a, b wire.ScheduledMeeting) int {
+		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Room, b.Room))
+	})
+	return wire.Schedule{Meetings: meetings}, nil
+}
+
+// describe returns a meeting as the caller may see it.
+func (s *Schedule) describe(ctx context.Context, e scheduleEntry) (wire.ScheduledMeeting, error) {
+	series, err := recurrence.Expand(e.ScheduleRequest)
+	if err != nil {
+		return wire.ScheduledMeeting{}, s.svc.public(err, "read the schedule")
+	}
+	m := wire.ScheduledMeeting{
+		Room: e.room, Title: e.Title, At: series.Next(time.Now(), e.length()).UnixMilli(), Minutes: e.Minutes, TimeZone: e.TimeZone,
+		Repeat: e.Repeat, LastAt: series.Last().UnixMilli(), Code: e.code,
+	}
+	if e.account == s.svc.cfg.Accounts.Account(ctx) {
+		if m.HostToken, err = s.svc.cfg.Auth.IssueHost(ctx, e.room, e.ends); err != nil {
+			return wire.ScheduledMeeting{}, s.svc.public(err, "issue a token")
+		}
+	}
+	return m, nil
+}

@@ -1,0 +1,172 @@
+package signaling
+
+import (
+	"context"
+	"io/fs"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/internal/fake"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+type scheduleAccountKey struct{}
+
+// contextAccounts takes the calling account from the context.
+type contextAccounts struct{}
+
+func (contextAccounts) Account(ctx context.Context) string {
+	account, _ := ctx.Value(scheduleAccountKey{}).(string)
+	return account
+}
+
+func signIn(t *testing.T, account string) context.Context {
+	return context.WithValue(t.Context(), scheduleAccountKey{}, account)
+}
+
+var scheduleRoomIDs = id.NewRooms([32]byte{7})
+
+// openSchedule starts a node on a database.
+func openSchedule(t *testing.T, database string) *Schedule {
+	t.Helper()
+	rooms := NewRooms(scheduleRoomIDs, storetest.Open(t, database, Domain))
+	svc, err := New(Config{
+		Media: media{fake.New()}, Directory: rooms, Accounts: contextAccounts{}, Auth: &Tokens{Signer: token.NewSigner(token.NewSeed())},
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = svc.Close() })
+	s, err := NewSchedule(svc, rooms)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func requestInDays(days int) wire.ScheduleRequest {
+	return wire.ScheduleRequest{Title: "週次 review", Start: time.Now().AddDate(0, 0, days).Format("2006-01-02") + "T09:00", TimeZone: "Asia/Tokyo", Minutes: 30}
+}
+
+// createTablesBeforeSchedule leaves a database at schema version 4, with one closed room.
+func createTablesBeforeSchedule(t *testing.T, database, closed string) {
+	t.Helper()
+	files := fstest.MapFS{}
+	names, _ := fs.Glob(migrations, "migrations/0000[1-4]_*.sql")
+	for _, name := range names {
+		data, _ := migrations.ReadFile(name)
+		files[strings.TrimPrefix(name, "migrations/")] = &fstest.MapFile{Data: data}
+	}
+	db, err := store.Open(t.Context(), store.Config{Database: database, Domains: []*store.Domain{store.NewDomain(Domain.Name(), files)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if err := NewRooms(scheduleRoomIDs, db).Close(t.Context(), closed); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		database, closed := e.Fresh(t), scheduleRoomIDs.New()
+		createTablesBeforeSchedule(t, database, closed)
+		one, other := openSchedule(t, database), openSchedule(t, database)
+		ada, bo, guest := signIn(t, "ada"), signIn(t, "bo"), t.Context()
+		if _, err := one.Find(guest, closed); code(err) != wire.RoomClosed {
+			t.Errorf("a room that was closed before the migration: %v", err)
+		}
+
+		q := requestInDays(3)
+		q.Repeat, q.RepeatUntil = wire.RepeatWeekly, requestInDays(20).Start[:10]
+		series, err := one.Create(ada, Caller{Loopback: true}, q)
+		if err != nil || series.LastAt-series.At != (14*24*time.Hour).Milliseconds() {
+			t.Fatalf("%+v, %v", series, err)
+		}
+		single, err := one.Create(ada, Caller{Loopback: true}, requestInDays(2))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := other.List(ada); err != nil || len(got.Meetings) != 2 || got.Meetings[0].Room != single.Room || got.Meetings[1].HostToken == "" {
+			t.Errorf("the organizer's list: %+v, %v", got, err)
+		}
+		if got, err := other.List(bo); err != nil || len(got.Meetings) != 0 {
+			t.Errorf("another account's list: %+v, %v", got, err)
+		}
+		series.HostToken = ""
+		for ctx, role := range map[context.Context]wire.Role{ada: wire.RoleHost, bo: wire.RoleParticipant, guest: wire.RoleParticipant} {
+			if got, err := other.JoinToken(ctx, strings.ToUpper(series.Room), wire.TokenRequest{}); err != nil || got.Role != role {
+				t.Errorf("role %q, want %q: %v", got.Role, role, err)
+			}
+			if got, err := other.Find(ctx, series.Room); err != nil || len(got.Meetings) != 1 || (got.Meetings[0] == series) == (role == wire.RoleHost) {
+				t.Errorf("a %s finds %+v, %v", role, got, err)
+			}
+		}
+		uid := func(s *Schedule, room string) string {
+			file, err := s.Calendar(guest, room, "https://meet.example")
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, rest, _ := strings.Cut(string(file), "\r\nUID:")
+			return strings.Fields(rest)[0]
+		}
+		if uid(one, series.Room) != uid(other, series.Room) || uid(one, series.Room) == uid(one, single.Room) {
+			t.Error("a UID must be the same on all nodes, and differ between meetings")
+		}
+
+		for ctx, want := range map[context.Context]wire.Code{bo: wire.Forbidden, guest: wire.Unauthorized} {
+			if err := other.Cancel(ctx, series.Room); code(err) != want {
+				t.Errorf("cancel: %v, want %s", err, want)
+			}
+		}
+		if err := other.Cancel(ada, series.Room); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := one.JoinToken(guest, series.Room, wire.TokenRequest{}); code(err) != wire.RoomClosed {
+			t.Errorf("joining a cancelled meeting: %v", err)
+		}
+	})
+}
+
+func TestScheduleLimits(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		s, ada, local := openSchedule(t, e.Fresh(t)), signIn(t, "ada"), Caller{Loopback: true}
+		for name, change := range map[string]func(*wire.ScheduleRequest){
+			"line break":    func(q *wire.ScheduleRequest) { q.Title = "a\r\nb" },
+			"bidi override": func(q *wire.ScheduleRequest) { q.Title = "a\u202eb" },
+			"no duration":   func(q *wire.ScheduleRequest) { q.Minutes = 0 },
+			"past":          func(q *wire.ScheduleRequest) { *q = requestInDays(-2) },
+			"far ahead":     func(q *wire.ScheduleRequest) { *q = requestInDays(402) },
+		} {
+			q := requestInDays(2)
+			change(&q)
+			if _, err := s.Create(ada, local, q); code(err) != wire.BadRequest {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		if _, err := s.Create(ada, Caller{}, requestInDays(2)); code(err) != wire.Unauthorized {
+			t.Errorf("without the permission to create meetings: %v", err)
+		}
+		for i := range maxScheduled { // the first one is over
+			entry := scheduleEntry{ScheduleRequest: requestInDays(2), room: scheduleRoomIDs.New(), account: "ada", ends: time.Now().Add(time.Duration(i) * time.Hour)}
+			if err := s.store.insert(ada, entry); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := s.Create(ada, local, requestInDays(2)); err != nil {
+			t.Errorf("in place of a past meeting: %v", err)
+		}
+		if _, err := s.Create(ada, local, requestInDays(2)); code(err) != wire.Conflict {
+			t.Errorf("beyond the limit: %v", err)
+		}
+		if _, err := s.Create(signIn(t, "bo"), local, requestInDays(2)); err != nil {
+			t.Errorf("another account: %v", err)
+		}
+	})
+}

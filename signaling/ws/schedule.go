@@ -1,0 +1,60 @@
+package ws
+
+import (
+	"net/http"
+
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// mountSchedule adds the routes of scheduled meetings.
+func (h *Handler) mountSchedule() {
+	h.mux.HandleFunc("POST /api/v1/schedule", h.scheduleMeeting)
+	h.mux.HandleFunc("GET /api/v1/schedule", h.listScheduled)
+	h.mux.HandleFunc("/api/v1/schedule", wrongMethod("GET, POST"))
+	h.mux.HandleFunc("GET /api/v1/meetings/{room}/schedule", h.findScheduled)
+	h.mux.HandleFunc("DELETE /api/v1/meetings/{room}/schedule", h.cancelScheduled)
+	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule", wrongMethod("GET, DELETE"))
+}
+
+func (h *Handler) scheduleMeeting(w http.ResponseWriter, r *http.Request) {
+	var body wire.ScheduleRequest
+	if h.body(w, r, &body) {
+		m, err := h.cfg.Schedule.Create(r.Context(), signaling.Caller{Remote: r.RemoteAddr}, body)
+		respondOrRefuse(w, http.StatusCreated, m, err)
+	}
+}
+
+func (h *Handler) listScheduled(w http.ResponseWriter, r *http.Request) {
+	list, err := h.cfg.Schedule.List(r.Context())
+	respondOrRefuse(w, http.StatusOK, list, err)
+}
+
+func (h *Handler) findScheduled(w http.ResponseWriter, r *http.Request) {
+	list, err := h.cfg.Schedule.Find(r.Context(), r.PathValue("room"))
+	respondOrRefuse(w, http.StatusOK, list, err)
+}
+
+func (h *Handler) cancelScheduled(w http.ResponseWriter, r *http.Request) {
+	if h.body(w, r, &struct{}{}) {
+		respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Cancel(r.Context(), r.PathValue("room")))
+	}
+}
+
+func (h *Handler) serveScheduledCalendar(w http.ResponseWriter, r *http.Request) {
+	file, err := h.cfg.Schedule.Calendar(r.Context(), r.PathValue("room"), h.findLinkOrigin(r))
+	if err != nil {
+		refuse(w, frontend.Status(err), err)
+		return
+	}
+	writeCalendar(w, file)
+}
+
+func respondOrRefuse(w http.ResponseWriter, status int, body any, err error) {
+	if err != nil {
+		refuse(w, frontend.Status(err), err)
+		return
+	}
+	respond(w, status, body)
+}
