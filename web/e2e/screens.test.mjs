@@ -155,6 +155,9 @@ test('a meeting by keyboard alone: name, join, speak, chat, share, settings, lea
   await until('shares', async () => (await state('own')).screen.on)
   await tabTo('leave')
   await keyboard.press('Enter')
+  assert.equal(await focus(), 'leave-confirm')
+  await keyboard.press('Enter')
+  await until('the host has left', async () => (await state('screen')) === 'over')
   assert.equal(await state('over'), 'left')
 
   await tabTo('again')

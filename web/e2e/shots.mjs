@@ -84,6 +84,7 @@ export const shots = {
       await page.click('[data-action=invite-more]')
     },
   },
+  leave: { path: inside, scene: { people: people(3), me: { host: true } }, act: (page) => page.evaluate(() => window.sotto.dialog('leave')) },
   plan: { path: inside, scene: { people: people(6), me: { host: true } }, act: (page) => page.evaluate(() => window.sotto.dialog('breakouts')) },
   breakouts: {
     path: inside,

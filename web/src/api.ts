@@ -1,7 +1,7 @@
 // The HTTP calls of the client: open a meeting, get a join token, get one to
 // watch. Those of WHEP are in whep.ts.
 
-import type { CodeReply, CodeRequest, FindReply, FindRequest, HTTPError, Meeting, MeetingRequest, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
+import type { CodeReply, CodeRequest, FindReply, FindRequest, HTTPError, Meeting, MeetingRequest, Schedule, ScheduleRequest, ScheduledMeeting, ShareAddress, TokenReply, TokenRequest, WatchReply, WatchRequest } from './wire';
 
 /** An error with a stable code, such as `room_full` or `network`. */
 export class Failure extends Error {
@@ -46,15 +46,19 @@ export function authorizeBy(by: Authorize): void {
   authorize = by;
 }
 
-async function post<T>(path: string, body: object, bearer?: string, refused: Refused | null = null): Promise<T> {
-  const who = bearer ? { authorization: `Bearer ${bearer}` } : await authorize('POST', path, refused);
+function post<T>(path: string, body: object, bearer?: string): Promise<T> {
+  return call<T>('POST', path, body, bearer);
+}
+
+async function call<T>(method: string, path: string, body?: object, bearer?: string, refused: Refused | null = null): Promise<T> {
+  const who = bearer ? { authorization: `Bearer ${bearer}` } : await authorize(method, path, refused);
   const headers: Record<string, string> = { 'content-type': 'application/json', ...who };
   let response: Response;
   try {
     response = await fetch(path, {
-      method: 'POST',
+      method,
       headers,
-      body: JSON.stringify(body),
+      body: body ? JSON.stringify(body) : null,
       credentials: 'omit',
       signal: AbortSignal.timeout(timeoutMs),
     });
@@ -71,7 +75,7 @@ async function post<T>(path: string, body: object, bearer?: string, refused: Ref
   if (response.ok && parsed !== null) return parsed as T;
   if (response.status === 401 && !bearer && who && !refused) {
     // The clocks differ; or one was signed out, and goes on as a guest.
-    return post(path, body, bearer, { authorization: who['authorization'] ?? '', nonce: response.headers.get('dpop-nonce') ?? '' });
+    return call(method, path, body, bearer, { authorization: who['authorization'] ?? '', nonce: response.headers.get('dpop-nonce') ?? '' });
   }
   const error = (parsed as Partial<HTTPError> | null)?.error;
   const retryAfterMs = error?.retryAfterMs || Number(response.headers.get('retry-after')) * 1000 || 0;
@@ -103,6 +107,28 @@ export async function roomCode(room: string, until = 0): Promise<string> {
 export async function findRoom(code: string): Promise<string> {
   const request: FindRequest = { code };
   return (await post<FindReply>('/api/v1/codes', request)).room;
+}
+
+export function scheduleMeeting(request: ScheduleRequest): Promise<ScheduledMeeting> {
+  return post<ScheduledMeeting>('/api/v1/schedule', request);
+}
+
+/** The signed-in account's upcoming meetings. */
+export async function listScheduled(): Promise<ScheduledMeeting[]> {
+  return (await call<Schedule>('GET', '/api/v1/schedule')).meetings;
+}
+
+/** The meeting that is scheduled in a room, or an empty list. */
+export async function findScheduled(room: string): Promise<ScheduledMeeting[]> {
+  return (await call<Schedule>('GET', `/api/v1/meetings/${encodeURIComponent(room)}/schedule`)).meetings;
+}
+
+export async function cancelScheduled(room: string): Promise<void> {
+  await call('DELETE', `/api/v1/meetings/${encodeURIComponent(room)}/schedule`);
+}
+
+export function fetchShareAddress(): Promise<ShareAddress> {
+  return call<ShareAddress>('GET', '/api/v1/address');
 }
 
 export function watchToken(room: string, hostToken: string): Promise<WatchReply> {

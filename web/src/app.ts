@@ -53,8 +53,8 @@ export class App {
 
   constructor(options: Options, language: Language, soundHolder: HTMLElement, entry: Entry = pageEntry()) {
     this.options = this.before = options;
-    this.meetings = new Meetings(this);
     this.store = createStore<State, Action>(initialState(options.name || preference('name'), language, rememberedLook()), reduce);
+    this.meetings = new Meetings(this);
     this.media = new LocalMedia((source) => this.deviceEnded(source), () => void this.blurTooSlow());
     const capabilities = navigator.mediaCapabilities as MediaCapabilities | undefined;
     const ask = capabilities?.encodingInfo.bind(capabilities);
@@ -108,6 +108,7 @@ export class App {
     if (!room) {
       this.media.closeAll();
       this.store.dispatch({ type: 'start' });
+      this.meetings.refresh();
       return;
     }
     await this.preview(room);
@@ -149,6 +150,7 @@ export class App {
       history.replaceState(null, '', withFingerprint(location.pathname + location.search + fragmentOf(pin), fingerprintOfLink(location.hash))); // it is no link to pass on
     }
     this.store.dispatch({ type: 'preview', room, when, pin: strongest(pin, rememberedPin(room)) });
+    this.meetings.refresh();
     if (hostTokens(room).length > 0) {
       roomCode(room).then((code) => this.state.room === room && this.store.dispatch({ type: 'code', code }), (e: unknown) => trace('no code', failureOf(e).code));
     }
@@ -407,10 +409,10 @@ export class App {
     else document.addEventListener('visibilitychange', leave, { once: true });
   }
 
-  async copy(link: string, done: Text): Promise<void> {
+  async copy(link: string, done: Text, tone: Notice['tone'] = 'plain'): Promise<void> {
     try {
       await navigator.clipboard.writeText(link);
-      this.notice(done);
+      this.notice(done, tone);
     } catch {
       this.notice(t('notice.copy.failed', { link }), 'warn');
     }
@@ -430,6 +432,7 @@ export class App {
   // One goes by the name of the account, and hears it when that has ended.
   private known({ user, ended, changed }: AccountState): void {
     if (changed && user && this.state.screen !== 'account') this.problem('identity_changed');
+    this.meetings.setAccount(user?.email ?? '');
     if ((user?.name ?? '') === this.accountName) return;
     this.accountName = user?.name ?? '';
     if (!user && !ended) for (const key of ['name', 'email'] as const) remember(key, ''); // he has left: so has what he typed

@@ -3,6 +3,7 @@
 // reach the page without passing through a table.
 
 import type { When } from './route';
+import type { Plan } from './state';
 import { en } from './text/en';
 import type { Key } from './text/en';
 import { ja } from './text/ja';
@@ -65,6 +66,11 @@ export function countPeople(count: number): Text {
 export function period({ at, minutes }: When): Text {
   const day = new Date(at).toLocaleDateString(current, { dateStyle: 'full' }).replaceAll(' ', '\u00a0'); // day and time may stand below each other, and no half of one
   return t('when', { day, from: clock(new Date(at)), to: clock(new Date(at + minutes * 60_000)) });
+}
+
+/** How a meeting repeats, and until when. */
+export function describeSeries({ repeat, lastAt }: NonNullable<Plan['series']>): Text {
+  return t('plan.series', { repeat: t(`plan.repeat.${repeat}`), day: new Date(lastAt).toLocaleDateString(current, { dateStyle: 'long' }) });
 }
 
 /** What the clock here is called on a day, for readers elsewhere. */

@@ -92,7 +92,7 @@ export class Lobby {
     trace('lobby', frame.state);
     if (frame.state === 'waiting') this.hooks.waiting(frame.hosted);
     else if (frame.state === 'admitted') this.end(frame.pass ?? '');
-    else this.end(new Failure(frame.state === 'closed' ? 'room_closed' : 'turned_away'));
+    else this.end(new Failure(frame.state === 'closed' ? 'room_closed' : frame.state === 'ended' ? 'meeting_ended' : 'turned_away'));
   }
 
   // Knocks again after what may pass; anything else is the end.

@@ -65,6 +65,7 @@ export class LocalMedia {
     const stream = await capture(() => navigator.mediaDevices.getUserMedia(constraints));
     const device = stream.getTracks()[0];
     if (!device) throw new MediaFailure('missing', source);
+    if (source === 'camera') await uncropPortrait(device);
     const opened = source === 'camera' && blurred() ? await this.blur(device, signal) : { track: device, device };
     if (source === 'camera') opened.track.contentHint = 'motion';
     this.keep(source, opened, signal);
@@ -211,4 +212,15 @@ export function meter(track: MediaStreamTrack, level: (value: number) => void): 
     clearInterval(timer);
     void context.close();
   };
+}
+
+// Asked for 1280×720, a desktop browser crops a camera that is mounted upright. Phones rotate the
+// request themselves.
+async function uncropPortrait(camera: MediaStreamTrack): Promise<void> {
+  const { width = 0, height = 0, resizeMode } = camera.getSettings() as MediaTrackSettings & { resizeMode?: string };
+  if (resizeMode !== 'crop-and-scale' || height > width) return;
+  const { width: widths, height: heights } = camera.getCapabilities();
+  if ((heights?.max ?? 0) <= (widths?.max ?? 0)) return;
+  const upright = { ...camera.getConstraints(), width: { ideal: 720 }, height: { ideal: 1280 } };
+  await camera.applyConstraints(upright).catch((e: unknown) => trace('camera stays cropped', String(e)));
 }

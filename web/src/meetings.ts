@@ -4,18 +4,26 @@
 
 import { failureOf, findRoom, openMeeting, roomCode, watchToken } from './api';
 import type { App } from './app';
-import { period, t, zone } from './i18n';
+import { describeSeries, period, t, zone } from './i18n';
+import type { Text } from './i18n';
 import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, watchLinkOf, withFingerprint } from './route';
-import { hostToken, rememberHost, rememberPlan, rememberedPin } from './settings';
+import type { When } from './route';
+import { AccountSchedule, cleanTitle } from './schedule';
+import type { Repetition } from './schedule';
+import { hostToken, plans, rememberHost, rememberPlan, rememberedPin } from './settings';
+import { refreshShareOrigin, shareOrigin } from './sharing';
 import type { Plan } from './state';
 import { trace } from './trace';
 import type { Meeting, MeetingRequest } from './wire';
 
 export class Meetings {
   private readonly app: App;
+  private readonly accountSchedule: AccountSchedule;
+  private account = '';
 
   constructor(app: App) {
     this.app = app;
+    this.accountSchedule = new AccountSchedule(app.store);
   }
 
   /** Opens a meeting, or the room that belongs to the account, and goes there. */
@@ -26,8 +34,52 @@ export class Meetings {
     await this.app.go(meeting.room);
   }
 
-  /** Opens a meeting for later, whose guests will knock. Null if the server refuses, which the state says. */
-  async schedule(title: string, at: number, minutes: number, ownerToken = ''): Promise<Plan | null> {
+  /** Loads what the start page or the preview shows from the server. */
+  refresh(): void {
+    void this.accountSchedule.refresh();
+    void refreshShareOrigin().then(() => this.app.store.dispatch({ type: 'shareOrigin' }));
+  }
+
+  /** Notes the address of the signed-in user, or '' for a guest. */
+  setAccount(email: string): void {
+    if (email === this.account) return;
+    this.account = email;
+    this.accountSchedule.setSignedIn(email !== '');
+  }
+
+  /** The upcoming meetings of the account and of this browser, the next one first. */
+  listUpcoming(): Plan[] {
+    return [...this.accountSchedule.upcoming, ...plans()].sort((a, b) => a.at - b.at);
+  }
+
+  /**
+   * Schedules a meeting with a waiting room: on the server for a signed-in user, and otherwise in
+   * this browser. Resolves to null if the server refuses; the state then says why.
+   */
+  async schedule(title: string, at: number, minutes: number, ownerToken = '', repetition: Repetition | null = null): Promise<Plan | null> {
+    const name = cleanTitle(title) || t('plan.untitled');
+    const plan = this.account && !ownerToken
+      ? await this.create('', () => this.accountSchedule.create(name, at, minutes, repetition))
+      : await this.scheduleInBrowser(name, at, minutes, ownerToken);
+    if (!plan) return null;
+    this.free();
+    this.app.store.dispatch({ type: 'planned', plan });
+    return plan;
+  }
+
+  /** Cancels a meeting of the account, with all its occurrences. */
+  async cancel(room: string): Promise<void> {
+    try {
+      await this.accountSchedule.cancel(room);
+      this.app.dialog('');
+      this.app.notice(t('plan.cancelled'));
+    } catch (e) {
+      this.app.dialog('');
+      this.app.problem(failureOf(e).problem);
+    }
+  }
+
+  private async scheduleInBrowser(title: string, at: number, minutes: number, ownerToken: string): Promise<Plan | null> {
     const until = at + minutes * 60_000;
     const meeting = await this.open({ lobby: true, until }, ownerToken);
     if (!meeting) return null;
@@ -37,8 +89,6 @@ export class Meetings {
     });
     const plan = { room: meeting.room, title, at, minutes, code };
     rememberPlan(plan);
-    this.free();
-    this.app.store.dispatch({ type: 'planned', plan });
     return plan;
   }
 
@@ -56,44 +106,63 @@ export class Meetings {
 
   async copyLink(): Promise<void> {
     const { room, when, encryption } = this.app.state;
-    await this.app.copy(this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
+    await this.copyShared(() => this.addFingerprint(linkOf(room, when, encryption.pin)), t('notice.copied'));
   }
 
-  /** All that others need to come to a scheduled meeting, in words. */
-  async copyInvitation({ room, title, code, ...when }: Plan): Promise<void> {
-    const text = t('plan.invitation', { title, when: period(when), zone: zone(when.at), link: this.addFingerprint(linkOf(room, when, rememberedPin(room))) });
-    await this.app.copy(code ? `${text}\n${t('plan.invitation.code', { code, host: location.host })}` : text, t('plan.copied'));
+  /** Copies the title, time, link and code of a scheduled meeting. */
+  async copyInvitation(plan: Plan): Promise<void> {
+    const { room, title, code, at, series } = plan;
+    await this.copyShared(() => [
+      t('plan.invitation', { title, when: period(plan), zone: zone(at) }),
+      series && describeSeries(series),
+      this.addFingerprint(linkOf(room, timeInLink(plan), rememberedPin(room))),
+      code && t('plan.invitation.code', { code, host: new URL(shareOrigin()).host }),
+    ].filter(Boolean).join('\n'), t('plan.copied'));
   }
 
   /** A link that makes others hosts. */
   async copyHostLink(room = this.app.state.room): Promise<void> {
-    await this.app.copy(this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
+    await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
   }
 
-  /** The link to the broadcast, for viewers without a seat. */
+  /** The link to the broadcast, for viewers. */
   async copyWatchLink(): Promise<void> {
     const { room } = this.app.state;
     try {
       const { token } = await watchToken(room, hostToken(room) ?? '');
-      await this.app.copy(watchLinkOf(room, token), t('notice.copied.watch'));
+      await this.copyShared(() => watchLinkOf(room, token), t('notice.copied.watch'));
     } catch (e) {
       this.app.problem(failureOf(e).code);
     }
   }
 
-  /** Where the file is that puts a scheduled meeting into a calendar. */
-  calendar({ room, title, code, ...when }: Plan): string {
-    return calendarOf(room, when, title, code);
+  /** The address of a scheduled meeting's iCalendar file. */
+  calendar({ room, title, code, stored, at, minutes }: Plan): string {
+    return stored ? `/api/v1/meetings/${room}/invitation.ics` : calendarOf(room, { at, minutes }, title, code);
   }
 
-  private async open(request: MeetingRequest, ownerToken: string): Promise<Meeting | null> {
+  // Copies a text with a link, and warns if other devices cannot open that link.
+  private async copyShared(compose: () => string, done: Text): Promise<void> {
+    const problem = await refreshShareOrigin();
+    this.app.store.dispatch({ type: 'shareOrigin' });
+    await this.app.copy(compose(), problem ? t('share.local', { reason: t(`share.${problem}`) }) : done, problem ? 'warn' : 'plain');
+  }
+
+  private open(request: MeetingRequest, ownerToken: string): Promise<Meeting | null> {
+    return this.create(ownerToken, async () => {
+      const meeting = await openMeeting(ownerToken || undefined, request);
+      rememberHost(meeting.room, meeting.hostToken);
+      return meeting;
+    });
+  }
+
+  // Runs a request that creates a room, and puts a refusal into the state.
+  private async create<T>(ownerToken: string, request: () => Promise<T>): Promise<T | null> {
     const { app } = this;
     if (app.state.busy) return null;
     app.store.dispatch({ type: 'busy', busy: 'creating' });
     try {
-      const meeting = await openMeeting(ownerToken || undefined, request);
-      rememberHost(meeting.room, meeting.hostToken);
-      return meeting;
+      return await request();
     } catch (e) {
       const { code, problem } = failureOf(e);
       const { service, user } = app.account.state;
@@ -112,4 +181,9 @@ export class Meetings {
   private addFingerprint(link: string): string {
     return withFingerprint(link, this.app.identity.fingerprint);
   }
+}
+
+/** The time that a meeting's link must carry, because the server does not know it. */
+export function timeInLink(plan: Plan): When | null {
+  return plan.stored ? null : plan;
 }

@@ -49,7 +49,7 @@ const rejoinForMs = 5 * 60_000;
 const seatsInVain = 3; // without sound and picture, one after the other: another one would only be announced to everybody
 // Codes that trying again does not change.
 const final: ReadonlySet<string> = new Set([
-  'bad_request', 'unsupported_version', 'unauthorized', 'forbidden', 'room_closed', 'not_found', 'unsupported_codec', 'room_locked', 'turned_away', 'misdirected',
+  'bad_request', 'unsupported_version', 'unauthorized', 'forbidden', 'room_closed', 'not_found', 'unsupported_codec', 'room_locked', 'turned_away', 'meeting_ended', 'misdirected',
   'e2ee_unsupported', 'e2ee_downgrade',
 ]);
 
@@ -184,6 +184,11 @@ export class Room {
     this.inVain = 0;
     this.signaling?.leave();
     this.tearDown();
+  }
+
+  /** Host only: ends the meeting for all participants. The `removed` event then ends this session too. */
+  async end(): Promise<void> {
+    await this.need().request('end', {});
   }
 
   /** Asks anything that the protocol has. */
@@ -419,7 +424,7 @@ export class Room {
         if (!e.recording.active && (before.recording.active || e.recording.ended === 'failed')) this.hooks.recordingOver(e.recording.ended ?? '');
         return;
       case 'removed':
-        this.over(e.reason === 'room_closed' ? 'ended' : 'removed');
+        this.over(e.reason === 'room_closed' || e.reason === 'ended' ? 'ended' : 'removed');
         return;
       case 'closing':
         this.store.dispatch({ type: 'link', link: 'closing' });

@@ -2,6 +2,7 @@
 
 import { pinOf } from './e2ee/status';
 import type { Pin } from './e2ee/status';
+import { shareOrigin } from './sharing';
 
 /** The pages of the account, by their addresses. */
 export const accountPages = { '/account': 'mine', '/sign-in': 'sign-in', '/sign-up': 'sign-up', '/reset-password': 'reset' } as const;
@@ -92,8 +93,13 @@ export function withFingerprint(link: string, fingerprint: string): string {
   return fingerprint ? `${link}${link.includes('#') ? '&' : '#'}id=${fingerprint}` : link;
 }
 
+export function pathOf(room: string, when: When | null): string {
+  return `/m/${room}${when ? `?${queryOf(when)}` : ''}`;
+}
+
+/** The link for other people. */
 export function linkOf(room: string, when: When | null = null, pin: Pin = ''): string {
-  return `${location.origin}/m/${room}${when ? `?${queryOf(when)}` : ''}${fragmentOf(pin)}`;
+  return `${shareOrigin()}${pathOf(room, when)}${fragmentOf(pin)}`;
 }
 
 /** A link that makes its reader a host. The token is where no server gets to see it in an address. */
@@ -119,5 +125,5 @@ function whenOf(query: URLSearchParams): When | null {
 
 /** The page that plays the room's broadcast. The token is where no server gets to see it in an address. */
 export function watchLinkOf(room: string, token: string): string {
-  return `${location.origin}/watch/${room}#${encodeURIComponent(token)}`;
+  return `${shareOrigin()}/watch/${room}#${encodeURIComponent(token)}`;
 }

@@ -124,16 +124,31 @@ export function forgetHost(room: string, token: string): void {
   write('hosts', JSON.stringify(hosts().filter(([r, t]) => r !== room || t !== token)));
 }
 
-export function hostToken(room: string): string | undefined {
+// Host tokens of the account's scheduled meetings. They are not stored, so that they end with the sign-in.
+const organizerTokens = new Map<string, string>();
+
+export function rememberOrganizerToken(room: string, token: string): void {
+  organizerTokens.set(room, token);
+}
+
+export function forgetOrganizerTokens(): void {
+  organizerTokens.clear();
+}
+
+function storedHostToken(room: string): string | undefined {
   return hosts().find(([r]) => r === room)?.[1];
+}
+
+export function hostToken(room: string): string | undefined {
+  return organizerTokens.get(room) ?? storedHostToken(room);
 }
 
 /** What may make one the host of a meeting, in the order in which to try it. */
 export function hostTokens(room: string): string[] {
-  return [readTab(`host.${room}`), hostToken(room) ?? ''].filter(Boolean);
+  return [readTab(`host.${room}`), storedHostToken(room) ?? ''].filter(Boolean);
 }
 
-/** The meetings that were scheduled here and are not over, the next one first. The server keeps none. */
+/** The upcoming meetings that were scheduled in this browser without an account, the next one first. */
 export function plans(): Plan[] {
   return list<Plan>('plans', 'room', 'title', 'at', 'minutes').filter((p) => p.at + p.minutes * 60_000 > Date.now()).sort((a, b) => a.at - b.at);
 }

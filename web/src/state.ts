@@ -7,12 +7,12 @@ import type { EncryptionStatus, EncryptionUpdate, Pin } from './e2ee/status';
 import type { Text } from './i18n';
 import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from './route';
-import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Role, ServerEvent, Slot, Source, Track } from './wire';
+import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Recurrence, Role, ServerEvent, Slot, Source, Track } from './wire';
 
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
 export type Panel = '' | 'people' | 'chat';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'encryption';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'encryption';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */
@@ -58,7 +58,13 @@ export interface Look {
 export interface Notice { id: number; text: Text; tone: 'plain' | 'warn' | 'chat' }
 
 /** A meeting that was scheduled. */
-export interface Plan extends When { room: string; title: string; code: string }
+export interface Plan extends When {
+  room: string;
+  title: string;
+  code: string;
+  stored?: boolean; // by the server, for an account; otherwise by this browser
+  series?: { repeat: Recurrence; lastAt: number };
+}
 
 export interface State {
   screen: Screen;
@@ -72,6 +78,7 @@ export interface State {
   devices: Devices;
   code: string; // the short code of the room, where one was asked for
   when: When | null; // a scheduled meeting is
+  scheduled: Plan | null; // the server's entry for this room
   planned: Plan | null; // the one that has just been scheduled, while the dialog tells of it
   lobby: Lobby; // on the preview page, while a host has to let one in
   retryInSeconds: number; // until the next attempt to join an overloaded server; 0 if not waiting
@@ -126,6 +133,8 @@ export type Action =
   | { type: 'problem'; code: string }
   | { type: 'needsOwner' }
   | { type: 'planned'; plan: Plan }
+  | { type: 'schedule'; room: string; plan: Plan | null } // also announces a new list of the account's meetings
+  | { type: 'shareOrigin' } // the origin of shared links may have changed
   | { type: 'over'; over: Over; code?: string }
   | { type: 'devices'; devices: Devices }
   | { type: 'own'; source: OwnSource; set: Partial<Own> }
@@ -169,7 +178,7 @@ export const plainLook: Look = { layout: 'auto', self: 'auto', corner: 2 };
 export function initialState(name: string, language: string, look = plainLook): State {
   return {
     screen: 'start', page: 'mine', room: '', name, busy: '', problem: '', needsOwner: false, over: 'left',
-    devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, planned: null, lobby: '', retryInSeconds: 0,
+    devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, scheduled: null, planned: null, lobby: '', retryInSeconds: 0,
     me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption,
     recording: notRecorded, canRecord: false, recordingBusy: false, door: open, knocks: [],
     own: { microphone: nothing, camera: nothing, screen: nothing },
@@ -202,6 +211,10 @@ export function reduce(s: State, a: Action): State {
       return { ...s, busy: '', lobby: '', problem: a.code };
     case 'needsOwner':
       return { ...s, busy: '', needsOwner: true };
+    case 'schedule':
+      return a.room === s.room ? { ...s, scheduled: a.plan, code: a.plan?.code ?? s.code } : s;
+    case 'shareOrigin':
+      return { ...s };
     case 'planned':
       return { ...s, planned: a.plan };
     case 'over':

@@ -190,6 +190,7 @@ function re(e, t, n = ne) {
 		},
 		code: "",
 		when: null,
+		scheduled: null,
 		planned: null,
 		lobby: "",
 		retryInSeconds: 0,
@@ -289,6 +290,12 @@ function ie(e, t) {
 			busy: "",
 			needsOwner: !0
 		};
+		case "schedule": return t.room === e.room ? {
+			...e,
+			scheduled: t.plan,
+			code: t.plan?.code ?? e.code
+		} : e;
+		case "shareOrigin": return { ...e };
 		case "planned": return {
 			...e,
 			planned: t.plan
@@ -830,6 +837,7 @@ var Oe = class extends Error {
 			frameRate: { ideal: 30 }
 		} }, a = (await Me(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
 		if (!a) throw new Oe("missing", e);
+		e === "camera" && await Pe(a);
 		let o = e === "camera" && je() ? await this.blur(a, t) : {
 			track: a,
 			device: a
@@ -927,8 +935,20 @@ async function Ne() {
 	});
 	return e;
 }
+async function Pe(e) {
+	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
+	if (r !== "crop-and-scale" || n > t) return;
+	let { width: i, height: a } = e.getCapabilities();
+	if ((a?.max ?? 0) <= (i?.max ?? 0)) return;
+	let o = {
+		...e.getConstraints(),
+		width: { ideal: 720 },
+		height: { ideal: 1280 }
+	};
+	await e.applyConstraints(o).catch((e) => _("camera stays cropped", String(e)));
+}
 // src/publishing.ts
-var Pe = class {
+var Fe = class {
 	store;
 	media;
 	failed;
@@ -1089,9 +1109,9 @@ var Pe = class {
 		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Fe = new TextEncoder();
+}, Ie = new TextEncoder();
 function v(e) {
-	return Fe.encode(e);
+	return Ie.encode(e);
 }
 function y(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
@@ -1103,15 +1123,15 @@ function b(e, t) {
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Ie(e) {
+function Le(e) {
 	return y(b(e.length, 2), e);
 }
-function Le(e, t) {
+function Re(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function Re(e) {
+function ze(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
@@ -1123,13 +1143,13 @@ function x(e) {
 		throw S();
 	}
 }
-function ze(e) {
+function Be(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function Be(e) {
+async function Ve(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var S = () => new i("sealed", "malformed message"), Ve = class {
+var S = () => new i("sealed", "malformed message"), He = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1153,17 +1173,17 @@ var S = () => new i("sealed", "malformed message"), Ve = class {
 	end() {
 		if (this.left > 0) throw S();
 	}
-}, He = v("sotto1"), Ue = {
+}, Ue = v("sotto1"), We = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, We = 4096, Ge = 64;
-function Ke({ room: e, pin: t, epochOffset: n }) {
-	return y(He, b(Ue[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Ge = 4096, Ke = 64;
+function qe({ room: e, pin: t, epochOffset: n }) {
+	return y(Ue, b(We[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function qe(e) {
-	let t = new Ve(e), n = t.take(He.length), r = t.integer(1), i = Object.keys(Ue).find((e) => Ue[e] === r);
-	if (!Le(n, He) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Je(e) {
+	let t = new He(e), n = t.take(Ue.length), r = t.integer(1), i = Object.keys(We).find((e) => We[e] === r);
+	if (!Re(n, Ue) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1171,37 +1191,37 @@ function qe(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Je(e) {
+function Ye(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Ye(e) {
+function Xe(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Xe = (e) => [...Ye(e).replace(/[\n\t]/g, " ")].slice(0, Ge).join("");
-function Ze({ participant: e, name: t }, n = null) {
+var Ze = (e) => [...Xe(e).replace(/[\n\t]/g, " ")].slice(0, Ke).join("");
+function Qe({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > We ? Ze({
+	return n && r.length > Ge ? Qe({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Qe(e) {
-	if (e.length > We) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Je(e);
+function $e(e) {
+	if (e.length > Ge) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Ye(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Xe(n)
+		name: Ze(n)
 	};
 }
-function $e({ credential: e, signatureKey: t }) {
-	let n = Qe(e), { connector: r, admittedBy: i } = Je(e);
+function et({ credential: e, signatureKey: t }) {
+	let n = $e(e), { connector: r, admittedBy: i } = Ye(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
 	return {
@@ -1212,18 +1232,18 @@ function $e({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function et(e) {
-	let t = new Ve(e);
+function tt(e) {
+	let t = new He(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var tt = class extends Error {
+var nt = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, nt = class extends tt {}, rt = class extends tt {}, it = class extends tt {}, at = class extends tt {}, ot = class extends tt {}, st = class extends tt {}, ct = class extends tt {}, lt = class extends tt {}, ut = class extends tt {}, dt = class extends tt {}, ft = class extends tt {}, pt = mt(globalThis, {});
-function mt(e, t) {
+}, rt = class extends nt {}, it = class extends nt {}, at = class extends nt {}, ot = class extends nt {}, st = class extends nt {}, ct = class extends nt {}, lt = class extends nt {}, ut = class extends nt {}, dt = class extends nt {}, ft = class extends nt {}, pt = class extends nt {}, mt = ht(globalThis, {});
+function ht(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1251,16 +1271,16 @@ function mt(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function ht() {
-	if (pt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function gt() {
+	if (mt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new ft(e);
+		throw new pt(e);
 	}
 }
-var gt = class {
+var _t = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1270,14 +1290,14 @@ var gt = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await ht());
+		this._api === void 0 && (this._api = await gt());
 	}
-}, _t = {
+}, vt = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, vt = {
+}, yt = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1290,45 +1310,45 @@ var gt = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, yt = {
+}, bt = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, C = /* @__PURE__ */ new Uint8Array(), bt = /* @__PURE__ */ new Uint8Array([
+}, C = /* @__PURE__ */ new Uint8Array(), xt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), xt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function St(e, t) {
+]), St = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Ct(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Ct(...e) {
+function wt(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function wt(e) {
+function Tt(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function Tt(e, t) {
+function Et(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Et = /* @__PURE__ */ new Uint8Array([
+var Dt = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1337,13 +1357,13 @@ var Et = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Dt(e) {
+function Ot(e) {
 	return new Uint8Array(w(e));
 }
 function w(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Ot = class extends gt {
+var kt = class extends _t {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1380,10 +1400,10 @@ var Ot = class extends gt {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Ct(Et, this._suiteId, e, t);
+		return this._checkInit(), wt(Dt, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Ct(new Uint8Array([n >> 8, n]), Et, this._suiteId, e, t);
+		return this._checkInit(), wt(new Uint8Array([n >> 8, n]), Dt, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
@@ -1397,7 +1417,7 @@ var Ot = class extends gt {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Dt(t);
+		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Ot(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1425,7 +1445,7 @@ var Ot = class extends gt {
 	_checkInit() {
 		if (this._suiteId === C) throw Error("Not initialized. Call init()");
 	}
-}, kt = class extends Ot {
+}, At = class extends kt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1448,7 +1468,7 @@ var Ot = class extends gt {
 			}
 		});
 	}
-}, At = /* @__PURE__ */ new Uint8Array([
+}, jt = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1456,7 +1476,7 @@ var Ot = class extends gt {
 	112,
 	114,
 	107
-]), jt = /* @__PURE__ */ new Uint8Array([
+]), Mt = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1470,7 +1490,7 @@ var Ot = class extends gt {
 	114,
 	101,
 	116
-]), Mt = class {
+]), Nt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1508,8 +1528,8 @@ var Ot = class extends gt {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(bt);
-		r.set(St(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(xt);
+		r.set(Ct(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
@@ -1531,57 +1551,57 @@ var Ot = class extends gt {
 	}
 	async deriveKeyPair(e) {
 		let t = w(e);
-		if (t.byteLength > 8192) throw new nt("Too long ikm");
+		if (t.byteLength > 8192) throw new rt("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : xt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		t = e.ekm === void 0 ? await this.generateKeyPair() : St(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
 		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = C, a = C, o = C;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
 			let s = C;
 			if (e.senderKey !== void 0) {
-				let t = xt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Ct(a, o), a.fill(0), o.fill(0);
-				let n = xt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = St(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = wt(a, o), a.fill(0), o.fill(0);
+				let n = St(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Ct(new Uint8Array(n), new Uint8Array(r), s);
+			let c = wt(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new at(e);
+			throw new ot(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = xt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
+		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = St(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = St(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
 			let i = C;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Ct(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Ct(new Uint8Array(t), new Uint8Array(a), i);
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = wt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = wt(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new ot(e);
+			throw new st(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(At, e);
+		let n = this._kdf.buildLabeledIkm(jt, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(jt, t, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Mt, t, this.secretSize);
 			return await this._kdf.extractAndExpand(C, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Nt = ["deriveBits"], Pt = /* @__PURE__ */ new Uint8Array([
+}, Pt = ["deriveBits"], Ft = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1589,7 +1609,7 @@ var Ot = class extends gt {
 	112,
 	114,
 	107
-]), Ft = /* @__PURE__ */ new Uint8Array([115, 107]), It = /* @__PURE__ */ new Uint8Array([
+]), It = /* @__PURE__ */ new Uint8Array([115, 107]), Lt = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1599,7 +1619,7 @@ var Ot = class extends gt {
 	97,
 	116,
 	101
-]), Lt = {
+]), Rt = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1641,7 +1661,7 @@ var Ot = class extends gt {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Rt = {
+}, zt = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1680,7 +1700,7 @@ var Ot = class extends gt {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, zt = {
+}, Bt = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1720,22 +1740,22 @@ var Ot = class extends gt {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Bt(e, t) {
+function Vt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Vt(e, t) {
+function Ht(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Ht(e) {
+function Ut(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Ut = class extends gt {
+var Wt = class extends _t {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1772,7 +1792,7 @@ var Ut = class extends gt {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -1780,7 +1800,7 @@ var Ut = class extends gt {
 		try {
 			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1788,9 +1808,9 @@ var Ut = class extends gt {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wt(t.d).buffer;
+			return Tt(t.d).buffer;
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -1798,7 +1818,7 @@ var Ut = class extends gt {
 		try {
 			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1808,32 +1828,32 @@ var Ut = class extends gt {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Nt);
+			return await this._api.generateKey(this._alg, !0, Pt);
 		} catch (e) {
-			throw new ft(e);
+			throw new pt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Pt, new Uint8Array(t)), r = Bt(this._curve.n, this._nSk), i;
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Ft, new Uint8Array(t)), r = Vt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, It, St(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Ht(t) && Vt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Lt, Ct(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Ut(t) && Ht(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new dt(e);
+			throw new ft(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1844,11 +1864,11 @@ var Ut = class extends gt {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Nt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Pt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async dh(e, t) {
@@ -1858,7 +1878,7 @@ var Ut = class extends gt {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1873,32 +1893,32 @@ var Ut = class extends gt {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Pt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Nt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Pt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Wt(e) {
+function Gt(e) {
 	switch (e) {
-		case vt.DhkemP256HkdfSha256: return Lt;
-		case vt.DhkemP384HkdfSha384: return Rt;
-		case vt.DhkemP521HkdfSha512: return zt;
-		default: throw new ft(`Unsupported KEM ID for Ec: ${e}`);
+		case yt.DhkemP256HkdfSha256: return Rt;
+		case yt.DhkemP384HkdfSha384: return zt;
+		case yt.DhkemP521HkdfSha512: return Bt;
+		default: throw new pt(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Gt = class extends Ut {
+var Kt = class extends Wt {
 	constructor(e, t) {
-		super(Wt(e), t);
+		super(Gt(e), t);
 	}
-}, Kt = ["encrypt", "decrypt"], qt = class extends gt {
+}, qt = ["encrypt", "decrypt"], Jt = class extends _t {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1937,15 +1957,15 @@ var Gt = class extends Ut {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, qt);
 	}
-}, Jt = class {
+}, Yt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.Aes128Gcm
+			value: bt.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1964,15 +1984,15 @@ var Gt = class extends Ut {
 		});
 	}
 	createEncryptionContext(e) {
-		return new qt(e);
+		return new Jt(e);
 	}
-}, Yt = class extends Jt {
+}, Xt = class extends Yt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.Aes256Gcm
+			value: bt.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1990,13 +2010,13 @@ var Gt = class extends Ut {
 			value: 16
 		});
 	}
-}, Xt = class {
+}, Zt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.ExportOnly
+			value: bt.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2015,21 +2035,21 @@ var Gt = class extends Ut {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new ft("Export only");
+		throw new pt("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Zt() {
+function Qt() {
 	return new Promise((e, t) => {
-		t(new ft("Not supported"));
+		t(new pt("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Qt = new Uint8Array([
+var $t = new Uint8Array([
 	115,
 	101,
 	99
-]), $t = class {
+]), en = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2049,21 +2069,21 @@ var Qt = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Zt();
+		return await Qt();
 	}
 	async open(e, t) {
-		return await Zt();
+		return await Qt();
 	}
 	async export(e, t) {
 		let n = w(e);
-		if (n.byteLength > 8192) throw new nt("Too long exporter context");
+		if (n.byteLength > 8192) throw new rt("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Qt, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, $t, new Uint8Array(n), t);
 		} catch (e) {
-			throw new st(e);
+			throw new ct(e);
 		}
 	}
-}, en = class extends $t {}, tn = class extends $t {
+}, tn = class extends en {}, nn = class extends en {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2072,7 +2092,7 @@ var Qt = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, nn = class extends $t {
+}, rn = class extends en {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2109,53 +2129,86 @@ var Qt = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = St(e.seq, e.baseNonce.byteLength);
-		return Tt(e.baseNonce, t).buffer;
+		let t = Ct(e.seq, e.baseNonce.byteLength);
+		return Et(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new ut("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new dt("Message limit reached");
 		e.seq += 1;
 	}
-}, rn = function(e, t, n, r) {
+}, an = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, an = function(e, t, n, r, i) {
+}, on = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, on, sn = class {
+}, sn, cn = class {
 	constructor() {
-		on.set(this, Promise.resolve());
+		sn.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = rn(this, on, "f");
-		return an(this, on, t, "f"), await n, e;
+		}), n = an(this, sn, "f");
+		return on(this, sn, t, "f"), await n, e;
 	}
 };
-on = /* @__PURE__ */ new WeakMap();
+sn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var cn = function(e, t, n, r) {
+var ln = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, ln = function(e, t, n, r, i) {
+}, un = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, un, dn = class extends nn {
+}, dn, fn = class extends rn {
 	constructor() {
-		super(...arguments), un.set(this, void 0);
+		super(...arguments), dn.set(this, void 0);
 	}
 	async open(e, t = C.buffer) {
-		ln(this, un, cn(this, un, "f") ?? new sn(), "f");
-		let n = await cn(this, un, "f").lock(), r;
+		un(this, dn, ln(this, dn, "f") ?? new cn(), "f");
+		let n = await ln(this, dn, "f").lock(), r;
 		try {
 			r = await this._ctx.key.open(this.computeNonce(this._ctx), w(e), w(t));
+		} catch (e) {
+			throw new ut(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+dn = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var pn = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, mn = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, hn, gn = class extends rn {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), hn.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = C.buffer) {
+		mn(this, hn, pn(this, hn, "f") ?? new cn(), "f");
+		let n = await pn(this, hn, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
 		} catch (e) {
 			throw new lt(e);
 		} finally {
@@ -2164,42 +2217,9 @@ var cn = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-un = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var fn = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, pn = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, mn, hn = class extends nn {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), mn.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = C.buffer) {
-		pn(this, mn, fn(this, mn, "f") ?? new sn(), "f");
-		let n = await fn(this, mn, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
-		} catch (e) {
-			throw new ct(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-mn = /* @__PURE__ */ new WeakMap();
+hn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var gn = new Uint8Array([
+var _n = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2210,11 +2230,11 @@ var gn = new Uint8Array([
 	110,
 	99,
 	101
-]), _n = new Uint8Array([
+]), vn = new Uint8Array([
 	101,
 	120,
 	112
-]), vn = new Uint8Array([
+]), yn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2224,11 +2244,11 @@ var gn = new Uint8Array([
 	97,
 	115,
 	104
-]), yn = new Uint8Array([
+]), bn = new Uint8Array([
 	107,
 	101,
 	121
-]), bn = new Uint8Array([
+]), xn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2240,14 +2260,14 @@ var gn = new Uint8Array([
 	97,
 	115,
 	104
-]), xn = new Uint8Array([
+]), Sn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Sn = new Uint8Array([
+]), Cn = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2258,7 +2278,7 @@ var gn = new Uint8Array([
 	0,
 	0,
 	0
-]), Cn = class extends gt {
+]), wn = class extends _t {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2280,10 +2300,10 @@ var gn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new nt("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new nt("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new nt("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Sn), this._suiteId.set(St(this._kem.id, 2), 4), this._suiteId.set(St(this._kdf.id, 2), 6), this._suiteId.set(St(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new rt("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new rt("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new rt("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Cn), this._suiteId.set(Ct(this._kem.id, 2), 4), this._suiteId.set(Ct(this._kdf.id, 2), 6), this._suiteId.set(Ct(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2297,12 +2317,12 @@ var gn = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? _t.Base : _t.Auth : e.senderKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? vt.Base : vt.Auth : e.senderKey === void 0 ? vt.Psk : vt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? _t.Base : _t.Auth : e.senderPublicKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? vt.Base : vt.Auth : e.senderPublicKey === void 0 ? vt.Psk : vt.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
 	async seal(e, t, n = C.buffer) {
 		let r = await this.createSenderContext(e);
@@ -2315,14 +2335,14 @@ var gn = new Uint8Array([
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? C : Dt(n.psk.id), i = await this._kdf.labeledExtract(C, bn, r), a = n.info === void 0 ? C : Dt(n.info), o = await this._kdf.labeledExtract(C, vn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? C : Ot(n.psk.id), i = await this._kdf.labeledExtract(C, xn, r), a = n.info === void 0 ? C : Ot(n.info), o = await this._kdf.labeledExtract(C, yn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? C : Dt(n.psk.key), l = this._kdf.buildLabeledIkm(xn, c), u = this._kdf.buildLabeledInfo(_n, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === yt.ExportOnly) return {
+		let c = n.psk === void 0 ? C : Ot(n.psk.key), l = this._kdf.buildLabeledIkm(Sn, c), u = this._kdf.buildLabeledInfo(vn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === bt.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(yn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(gn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(bn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(_n, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2333,28 +2353,28 @@ var gn = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new tn(this._api, this._kdf, i.exporterSecret, n) : new hn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new nn(this._api, this._kdf, i.exporterSecret, n) : new gn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new en(this._api, this._kdf, r.exporterSecret) : new dn(this._api, this._kdf, r);
+		return r.key === void 0 ? new tn(this._api, this._kdf, r.exporterSecret) : new fn(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new nt("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new rt("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new nt("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new nt("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new nt("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new rt("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new rt("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new rt("Too long psk.id");
 		}
 	}
-}, wn = class extends Mt {
+}, Tn = class extends Nt {
 	constructor() {
-		let e = new kt(), t = new Gt(vt.DhkemP256HkdfSha256, e);
-		super(vt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new At(), t = new Kt(yt.DhkemP256HkdfSha256, e);
+		super(yt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.DhkemP256HkdfSha256
+			value: yt.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2377,7 +2397,7 @@ var gn = new Uint8Array([
 			value: 32
 		});
 	}
-}, Tn = class extends Cn {}, En = class extends wn {}, Dn = class extends kt {}, On = "X25519", kn = new Uint8Array([
+}, En = class extends wn {}, Dn = class extends Tn {}, On = class extends At {}, kn = "X25519", An = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2394,10 +2414,10 @@ var gn = new Uint8Array([
 	34,
 	4,
 	32
-]), An = /* @__PURE__ */ (() => {
+]), jn = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), jn = class extends gt {
+})(), Mn = class extends _t {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2429,14 +2449,14 @@ var gn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: On }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = kn;
+		}), this._alg = { name: kn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = An;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async deserializePublicKey(e) {
@@ -2444,7 +2464,7 @@ var gn = new Uint8Array([
 		try {
 			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2452,9 +2472,9 @@ var gn = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wt(t.d).buffer;
+			return Tt(t.d).buffer;
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async deserializePrivateKey(e) {
@@ -2462,7 +2482,7 @@ var gn = new Uint8Array([
 		try {
 			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2472,27 +2492,27 @@ var gn = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new it(e);
+			throw new at(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(On, !0, Nt);
+			return await this._api.generateKey(kn, !0, Pt);
 		} catch (e) {
-			throw new ft(e);
+			throw new pt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Pt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Ft, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Ft, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, It, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new dt(e);
+			throw new ft(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2502,13 +2522,13 @@ var gn = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", An.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: On,
+				let t = await this._api.importKey("raw", jn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: kn,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new it(e);
+				throw new at(e);
 			}
 		}
 	}
@@ -2516,11 +2536,11 @@ var gn = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: On,
+				name: kn,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new rt(e);
+			throw new it(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2530,26 +2550,26 @@ var gn = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== On) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== kn) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Pt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Nt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Pt);
 	}
-}, Mn = class extends Mt {
+}, Nn = class extends Nt {
 	constructor() {
-		let e = new kt();
-		super(vt.DhkemX25519HkdfSha256, new jn(e), e), Object.defineProperty(this, "id", {
+		let e = new At();
+		super(yt.DhkemX25519HkdfSha256, new Mn(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.DhkemX25519HkdfSha256
+			value: yt.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2581,19 +2601,19 @@ function T(e) {
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Nn(e) {
+function Pn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Pn(e) {
+function Fn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Fn(e) {
+function In(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2601,38 +2621,38 @@ function Fn(e) {
 		return n;
 	}
 }
-function In(e, t) {
+function Ln(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Ln(e) {
+function Rn(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Rn(e, t) {
+function zn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Nn(n));
+			let r = await e.digest(t, Pn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await zn(n, t), Nn(r));
+			let i = await e.sign("HMAC", await Bn(n, t), Pn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await zn(n, t), Nn(r), Nn(i));
+			return e.verify("HMAC", await Bn(n, t), Pn(r), Pn(i));
 		}
 	};
 }
-function zn(e, t) {
-	return crypto.subtle.importKey("raw", Nn(e), {
+function Bn(e, t) {
+	return crypto.subtle.importKey("raw", Pn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Bn(e) {
+function Vn(e) {
 	return {
 		async extract(t, n) {
 			let r = await e.extract(T(t), T(n));
@@ -2646,39 +2666,39 @@ function Bn(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Vn = { randomBytes(e) {
+var Hn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Hn = class extends Error {
+} }, Un = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, E = class extends Hn {
+}, E = class extends Un {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, D = class extends Hn {
+}, D = class extends Un {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Un = class extends Hn {
+}, Wn = class extends Un {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Wn = class extends Hn {
+}, Gn = class extends Un {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Gn = class extends Hn {
+}, Kn = class extends Un {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, O = class extends Hn {
+}, O = class extends Un {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Kn(e, t, n) {
+async function qn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -2689,7 +2709,7 @@ async function Kn(e, t, n) {
 				}, T(r), a ? T(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Kn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -2721,22 +2741,22 @@ async function Kn(e, t, n) {
 				});
 				return new Uint8Array(await o.export(T(t), i));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Kn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? qn(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Jn(t) : t;
 				return await n.kem.deserializePrivateKey(T(r));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Kn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(T(e));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Kn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2752,7 +2772,7 @@ async function Kn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Kn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -2773,12 +2793,12 @@ async function Kn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function qn(e) {
+function Jn(e) {
 	let t = 66 - e.byteLength;
-	return In(new Uint8Array(t), e);
+	return Ln(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
+var Yn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Xn = (e) => e, Zn = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2787,64 +2807,64 @@ var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Yn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Yn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Xn(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Xn(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Yn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Yn(n), Yn(t));
+		let r = await crypto.subtle.importKey("raw", Xn(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Xn(n), Xn(t));
 	}
-}, Zn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Yn(t), "AES-GCM", !1, [e]), o = {
+}, Qn = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Xn(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Yn(n),
-		additionalData: Yn(r)
+		iv: Xn(n),
+		additionalData: Xn(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Yn(i)));
-}, Qn = {
-	encrypt: Zn("encrypt"),
-	decrypt: Zn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, Xn(i)));
+}, $n = {
+	encrypt: Qn("encrypt"),
+	decrypt: Qn("decrypt")
 };
-async function $n() {
-	let e = new Tn({
-		kem: new Mn(),
-		kdf: new Dn(),
-		aead: new Jt()
+async function er() {
+	let e = new En({
+		kem: new Nn(),
+		kdf: new On(),
+		aead: new Yt()
 	});
 	return {
-		name: Jn,
-		kdf: Bn(new Dn()),
-		hash: Rn(crypto.subtle, "SHA-256"),
-		hpke: await Kn({
+		name: Yn,
+		kdf: Vn(new On()),
+		hash: zn(crypto.subtle, "SHA-256"),
+		hpke: await qn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Qn, e),
-		signature: Xn,
-		rng: Vn
+		}, $n, e),
+		signature: Zn,
+		rng: Hn
 	};
 }
 // src/e2ee/chatkeys.ts
-var er = 16, tr = 12, nr = 1024, rr = /* @__PURE__ */ new Uint8Array();
-async function ir(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(tr));
-	return y(r, await Qn.encrypt(e, r, t, n));
+var tr = 16, nr = 12, rr = 1024, ir = /* @__PURE__ */ new Uint8Array();
+async function ar(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(nr));
+	return y(r, await $n.encrypt(e, r, t, n));
 }
-var ar = class {
+var or = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= nr) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= rr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ir(e, rr, t);
-		return t.fill(0), Re(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ar(e, ir, t);
+		return t.fill(0), ze(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new Ve(x(t)), i = await Qn.decrypt(e, r.take(tr), rr, r.take(r.left));
-		for (let e = new Ve(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(er)];
+		let r = new He(x(t)), i = await $n.decrypt(e, r.take(nr), ir, r.take(r.left));
+		for (let e = new He(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(tr)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2853,20 +2873,20 @@ var ar = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return Re(y(i, await ir(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return ze(y(i, await ar(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new Ve(x(t)), r = n.integer(4), i = n.take(tr), a = this.keys.get(r);
+		let n = new He(x(t)), r = n.integer(4), i = n.take(nr), a = this.keys.get(r);
 		return a ? {
-			fields: Je(await Qn.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: ze(i)
+			fields: Ye(await $n.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: Be(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, or = 3e4, sr = class {
+}, sr = 3e4, cr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
@@ -2874,7 +2894,7 @@ var ar = class {
 		this.self = e;
 	}
 	grant(e) {
-		this.requestedUntil = e + or;
+		this.requestedUntil = e + sr;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
@@ -2885,7 +2905,7 @@ var ar = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, cr = 3, lr = 10, ur = 3, dr = 30, fr = class {
+}, lr = 3, ur = 10, dr = 3, fr = 30, pr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2895,10 +2915,10 @@ var ar = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= cr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= lr],
-				["swapped", a(ur, (t) => pr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(dr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= lr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= ur],
+				["swapped", a(dr, (t) => mr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(fr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2906,61 +2926,61 @@ var ar = class {
 		});
 	}
 };
-function pr({ report: { origin: e }, owner: t }) {
+function mr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: mr } = crypto;
-async function hr({ key: e }, t) {
-	return new Uint8Array(await mr.sign(e.algorithm.name === "ECDSA" ? {
+var { subtle: hr } = crypto;
+async function gr({ key: e }, t) {
+	return new Uint8Array(await hr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function gr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function _r(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: _r(),
+		jti: vr(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = Re(await Be(v(r)))), i && (o.nonce = i);
+	r && (o.ath = ze(await Ve(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => Re(v(JSON.stringify(e)))).join(".");
-	return `${s}.${Re(await hr(e, v(s)))}`;
+	}, o].map((e) => ze(v(JSON.stringify(e)))).join(".");
+	return `${s}.${ze(await gr(e, v(s)))}`;
 }
-function _r() {
-	return Re(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function vr() {
+	return ze(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: vr } = crypto, yr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Ie(v(e)), Ie(v(t)), Ie(n));
-async function br(e, t, n) {
+var { subtle: yr } = crypto, br = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Le(v(e)), Le(v(t)), Le(n));
+async function xr(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await xr(r, n), s = Sr(i);
-		if (!o || o.jkt !== Re(await Be(v(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await Sr(r, n), s = Cr(i);
+		if (!o || o.jkt !== ze(await Ve(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await vr.importKey("jwk", s, c, !1, ["verify"]);
-		return await vr.verify(c, l, x(a), yr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await yr.importKey("jwk", s, c, !1, ["verify"]);
+		return await yr.verify(c, l, x(a), br(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function xr(e, t) {
+async function Sr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await vr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await vr.verify("Ed25519", t, x(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(x(r)));
+		let t = await yr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await yr.verify("Ed25519", t, x(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(x(r)));
 	}
 	return null;
 }
-function Sr(e) {
+function Cr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -2973,7 +2993,7 @@ function Sr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
+var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 	service = null;
 	provider;
 	room;
@@ -2984,7 +3004,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = wr;
+	retryMs = Tr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -2995,16 +3015,16 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Qe(e.credential).participant
+			participant: $e(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Je(r).identity;
+			let t = Ye(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && Le(a.leaf.signatureKey, i) && Le(a.credential, r) || (a = {
+			a && Re(a.leaf.signatureKey, i) && Re(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -3030,7 +3050,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Er);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Dr);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3039,7 +3059,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = wr;
+				this.retryMs = Tr;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -3050,18 +3070,18 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Tr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Er);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Cr), i = await br(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await br(t, e, r.keys));
+		let r = await this.issuerSince(n - wr), i = await xr(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await xr(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Xe(i.name),
+			name: Ze(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3076,13 +3096,13 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		}
 		return this.issuer;
 	}
-}, Or = 4096, k = class extends Error {
+}, kr = 4096, k = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, kr = class {
+}, Ar = class {
 	mls;
 	room;
 	self;
@@ -3101,17 +3121,17 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ze(this.self, await this.hooks.prove(e)))), Re(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Qe(this.self, await this.hooks.prove(e)))), ze(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(Ke({
+		let t = e.create ? await this.applicant?.createGroup(qe({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new k("handshake", "the task does not fit the group");
-		let n = jr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => x(e.keyPackage))), o = [];
+		let n = Mr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => x(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3127,7 +3147,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && Re(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (n && ze(n.commit) === t) return this.pending = null, this.enter(e, n.next);
 		if (!this.entered) throw new k("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(x(t)));
 	}
@@ -3143,34 +3163,34 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(x(t)), r = $e(n);
+			let n = await this.mls.inspect(x(t)), r = et(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get(Qe(e).participant);
-		return n !== void 0 && !Le(n, t);
+		let n = this.signatureKeys.get($e(e).participant);
+		return n !== void 0 && !Re(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = qe(t.groupId);
+		let { room: n, pin: r, epochOffset: i } = Je(t.groupId);
 		if (s(r, this.hooks.pin())) throw new k("downgrade", "the group is weaker than the meeting requires");
 		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new k("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new k("impostor", "a participant has another signature key", Qe(a.credential).name);
+		if (a) throw new k("impostor", "a participant has another signature key", $e(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: jr(t)
+			members: Mr(t)
 		};
-		Ar(this.entered, o, r);
+		jr(this.entered, o, r);
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new k("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Qe(e.credential).participant, e.signatureKey);
+		for (let e of t.leaves) this.signatureKeys.set($e(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ar(e, { mls: t, members: n }, r) {
+function jr(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -3179,13 +3199,13 @@ function Ar(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new k("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function jr({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, $e(e)]));
+function Mr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, et(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new k("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Or)) throw new k("handshake", "the group is too large");
+	if (e.some((e) => e.index >= kr)) throw new k("handshake", "the group is too large");
 	return t;
 }
-function Mr(e, t, n, r) {
+function Nr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3212,14 +3232,14 @@ function Mr(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var Nr = "sotto.v1", Pr = {
+var Pr = "sotto.v1", Fr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Fr = {
+}, Ir = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3229,7 +3249,7 @@ var Nr = "sotto.v1", Pr = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Ir = 4096, Lr = class {
+}, Lr = 4096, Rr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3256,7 +3276,7 @@ var Nr = "sotto.v1", Pr = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Xe(String(n.name ?? ""))
+			name: Ze(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3286,8 +3306,8 @@ var Nr = "sotto.v1", Pr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Pr.chatBytes) throw new i("too_large");
-		if (Ye(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Fr.chatBytes) throw new i("too_large");
+		if (Xe(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3307,12 +3327,12 @@ var Nr = "sotto.v1", Pr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ir && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Lr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Ye(o.slice(0, Pr.chatBytes))
+			text: Xe(o.slice(0, Fr.chatBytes))
 		});
 	}
-}, Rr = 15e3, zr = class {
+}, zr = 15e3, Br = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3322,7 +3342,7 @@ var Nr = "sotto.v1", Pr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > Rr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > zr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3340,9 +3360,9 @@ var Nr = "sotto.v1", Pr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Rr : t - n <= Rr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= zr : t - n <= zr;
 	}
-}, Br = class {
+}, Vr = class {
 	messages;
 	send;
 	state;
@@ -3408,7 +3428,7 @@ var Nr = "sotto.v1", Pr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Vr = 5e3, Hr = 1e3, Ur = class {
+}, Hr = 5e3, Ur = 1e3, Wr = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3427,7 +3447,7 @@ var Nr = "sotto.v1", Pr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Hr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Ur)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3436,7 +3456,7 @@ var Nr = "sotto.v1", Pr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Vr);
+		}, Hr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3452,13 +3472,13 @@ var Nr = "sotto.v1", Pr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Wr = 6e4, Gr = 15e3, Kr = 5e3, qr = 1e3, Jr = [
+}, Gr = 6e4, Kr = 15e3, qr = 5e3, Jr = 1e3, Yr = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording"
-], Yr = /* @__PURE__ */ new Uint8Array(), Xr = (e) => e.exportSecret("sotto chat history 1", Yr, 16), Zr = class {
+], Xr = /* @__PURE__ */ new Uint8Array(), Zr = (e) => e.exportSecret("sotto chat history 1", Xr, 16), Qr = class {
 	frames;
 	text;
 	consent;
@@ -3467,9 +3487,9 @@ var Nr = "sotto.v1", Pr = {
 	membership;
 	transitions;
 	identities;
-	chatKeys = new ar();
-	rosterWatch = new zr();
-	frameWatch = new fr();
+	chatKeys = new or();
+	rosterWatch = new Br();
+	frameWatch = new pr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3478,10 +3498,10 @@ var Nr = "sotto.v1", Pr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new sr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new cr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Ur(this.frames, () => this.publish()), this.identities = new Dr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new kr(e.mls, n, {
+		}), this.transitions = new Wr(this.frames, () => this.publish()), this.identities = new Or(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Ar(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3497,16 +3517,16 @@ var Nr = "sotto.v1", Pr = {
 				name: e
 			})
 		});
-		let o = new Lr(this.chatKeys, {
+		let o = new Rr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Br(o, a.request, () => t.get());
+		this.text = new Vr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), qr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), Jr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3529,7 +3549,7 @@ var Nr = "sotto.v1", Pr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Kr);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), qr);
 				return;
 		}
 	}
@@ -3583,7 +3603,7 @@ var Nr = "sotto.v1", Pr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: Qr(e),
+			causes: $r(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3603,12 +3623,12 @@ var Nr = "sotto.v1", Pr = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: Re(t),
-			welcome: n ? Re(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Xr(r)) : ""
+			commit: ze(t),
+			welcome: n ? ze(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await Zr(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Wr;
+			let n = { ...a }, r = Gr;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3626,17 +3646,17 @@ var Nr = "sotto.v1", Pr = {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
 			throw t instanceof k && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Yr, 16)), n && await this.chatKeys.unwrap(await Xr(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Xr, 16)), n && await this.chatKeys.unwrap(await Zr(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Yr, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Xr, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Mr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Nr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3645,7 +3665,7 @@ var Nr = "sotto.v1", Pr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Gr;
+		let t = performance.now() + Kr;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3687,7 +3707,7 @@ var Nr = "sotto.v1", Pr = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? et(e.mls.authenticator) : "",
+			code: e ? tt(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3704,49 +3724,49 @@ var Nr = "sotto.v1", Pr = {
 		});
 	}
 };
-function Qr({ fallback: e }) {
+function $r({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Jr.find((t) => t === e?.kind) ?? "policy",
+		kind: Yr.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var $r = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ei = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", $r], { type: "text/javascript;charset=utf-8" });
-function ti(e) {
+var ei = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ti = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ei], { type: "text/javascript;charset=utf-8" });
+function ni(e) {
 	let t;
 	try {
-		if (t = ei && (self.URL || self.webkitURL).createObjectURL(ei), !t) throw "";
+		if (t = ti && (self.URL || self.webkitURL).createObjectURL(ti), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent($r), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ei), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ni = 1e4, ri = { encodedInsertableStreams: !0 };
-function ii(e) {
-	return new oi(e);
+var ri = 1e4, ii = { encodedInsertableStreams: !0 };
+function ai(e) {
+	return new si(e);
 }
-async function ai() {
+async function oi() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new ti();
+		e = new ni();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), ni), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), ri), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var oi = class {
+var si = class {
 	hooks;
-	worker = new ti();
+	worker = new ni();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3805,13 +3825,13 @@ var oi = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && si(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ci(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function si(e) {
+async function ci(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -3855,12 +3875,12 @@ function M(e, t) {
 	};
 }
 function N(e, t) {
-	return li(e, t, (e, t) => t);
+	return ui(e, t, (e, t) => t);
 }
-function ci(e, t) {
+function li(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function li(e, t, n) {
+function ui(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3872,10 +3892,10 @@ function li(e, t, n) {
 		}
 	};
 }
-function ui(e) {
+function di(e) {
 	return () => [e, 0];
 }
-function di() {
+function fi() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -3900,12 +3920,12 @@ function I(e, t) {
 		return [i, a];
 	};
 }
-function fi(e) {
+function pi(e) {
 	return (t) => I(e, (e) => e)(t);
 }
-var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
+var mi = [0, () => {}], hi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], hi = (e, t) => {
+}], gi = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
 }, L = (e) => [2, (t, n) => {
@@ -3926,9 +3946,9 @@ var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
 	} catch {
 		return;
 	}
-}, gi = (e) => [8, (t, n) => {
+}, _i = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], _i = (e, t) => {
+}], vi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -3936,12 +3956,12 @@ var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
 		return;
 	}
 }, V = (e) => {
-	let [t, n] = vi(e.length);
+	let [t, n] = yi(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function vi(e) {
+function yi(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3955,7 +3975,7 @@ function vi(e) {
 	}];
 	throw new D("Length too large to encode (max is 2^30 - 1)");
 }
-function yi(e, t = 0) {
+function bi(e, t = 0) {
 	if (t >= e.length) throw new D("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -3980,7 +4000,7 @@ function yi(e, t = 0) {
 }
 var H = (e, t) => {
 	if (t >= e.length) throw new D("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = yi(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = bi(e, t), i = r + n;
 	if (t + i > e.length) throw new D("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -3993,7 +4013,7 @@ function U(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = vi(n);
+		let [i, a] = yi(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -4013,42 +4033,42 @@ function W(e) {
 		return [s, a];
 	};
 }
-function bi(e) {
-	return I([U(I([F(V, Fn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
 function xi(e) {
-	return A(W(j([A(H, Pn), e], (e, t) => [e, t])), (e) => {
+	return I([U(I([F(V, In), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function Si(e) {
+	return A(W(j([A(H, Fn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Si(e, t) {
+function Ci(e, t) {
 	return F(U(I([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Ci(e, t) {
+function wi(e, t) {
 	return A(W(j([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function wi(e) {
-	return F(U(I([gi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function Ti(e) {
-	return A(W(j([_i, e], (e, t) => [e, t])), (e) => new Map(e));
+	return F(U(I([_i, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Ei(e) {
+	return A(W(j([vi, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Ei(e, t, n) {
-	return n.digest(Di(e, t));
+function Di(e, t, n) {
+	return n.digest(Oi(e, t));
 }
-function Di(e, t) {
+function Oi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return P(fi([V, V]))([n, t]);
+	return P(pi([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Oi(e) {
+function ki(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4061,9 +4081,9 @@ function Oi(e) {
 		}];
 	};
 }
-function ki(e) {
+function Ai(e) {
 	return (t, n) => {
-		if (hi(t, n)?.[0] == 1) {
+		if (gi(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4071,29 +4091,29 @@ function ki(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Ai(e) {
-	return (t) => Object.values(e).includes(t) ? ji(e)[t] : void 0;
-}
 function ji(e) {
+	return (t) => Object.values(e).includes(t) ? Mi(e)[t] : void 0;
+}
+function Mi(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Mi(e) {
+function Ni(e) {
 	return (t) => {
-		let n = Ai(e)(t);
+		let n = ji(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Ni(e) {
+function Pi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Pi = {
+var Fi = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4113,13 +4133,13 @@ var Pi = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Fi = F(L, Ni(Pi)), Ii = M(R, Mi(Pi)), Li = {
+}, Ii = F(L, Pi(Fi)), Li = M(R, Ni(Fi)), Ri = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Ri = F(L, (e) => Li[e]), zi = M(R, Ai(Li));
+}, zi = F(L, (e) => Ri[e]), Bi = M(R, ji(Ri));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function G(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4128,155 +4148,147 @@ function G(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Bi = (e) => typeof e == "number" ? L(e) : Ri(e), Vi = ci(zi, R), Hi = I([Bi, V], (e) => [e.extensionType, e.extensionData]), Ui = j([Vi, H], (e, t) => ({
+var Vi = (e) => typeof e == "number" ? L(e) : zi(e), Hi = li(Bi, R), Ui = I([Vi, V], (e) => [e.extensionType, e.extensionData]), Wi = j([Hi, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Wi(e, t) {
+function Gi(e, t) {
 	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
 }
-function Gi(e, t) {
-	return e.length === t.length && e.every((e, n) => Wi(e, t[n]));
-}
 function Ki(e, t) {
-	return e.filter((e) => !qi(e.extensionType)).every((e) => t.extensions.includes(Ji(e.extensionType)));
+	return e.length === t.length && e.every((e, n) => Gi(e, t[n]));
 }
-function qi(e) {
-	return typeof e != "number";
+function qi(e, t) {
+	return e.filter((e) => !Ji(e.extensionType)).every((e) => t.extensions.includes(Yi(e.extensionType)));
 }
 function Ji(e) {
-	return typeof e == "number" ? e : Li[e];
+	return typeof e != "number";
+}
+function Yi(e) {
+	return typeof e == "number" ? e : Ri[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Yi(e, t, n, r) {
-	return r.sign(e, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Xi(e, t, n, r) {
+	return r.sign(e, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Xi(e, t, n, r, i) {
-	return i.verify(e, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Zi(e, t, n, r, i) {
+	return i.verify(e, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Zi = { mls10: 1 }, Qi = F(L, (e) => Zi[e]), $i = M(R, Ai(Zi)), ea = {
+var Qi = { mls10: 1 }, $i = F(L, (e) => Qi[e]), ea = M(R, ji(Qi)), ta = {
 	basic: 1,
 	x509: 2
-}, ta = F(L, Ni(ea)), na = M(R, Mi(ea)), ra = I([
-	U(Qi),
-	U(Fi),
+}, na = F(L, Pi(ta)), ra = M(R, Ni(ta)), ia = I([
+	U($i),
+	U(Ii),
 	U(L),
 	U(L),
-	U(ta)
+	U(na)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), ia = j([
-	W($i),
-	W(Ii),
+]), aa = j([
+	W(ea),
+	W(Li),
 	W(R),
 	W(R),
-	W(na)
+	W(ra)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), aa = I([ta, V], (e) => [e.credentialType, e.identity]), oa = I([ta, U(V)], (e) => [e.credentialType, e.certificates]), sa = I([ta, V], (e) => [e.credentialType, e.data]), ca = (e) => {
+})), oa = I([na, V], (e) => [e.credentialType, e.identity]), sa = I([na, U(V)], (e) => [e.credentialType, e.certificates]), ca = I([na, V], (e) => [e.credentialType, e.data]), la = (e) => {
 	switch (e.credentialType) {
-		case "basic": return aa(e);
-		case "x509": return oa(e);
-		default: return sa(e);
+		case "basic": return oa(e);
+		case "x509": return sa(e);
+		default: return ca(e);
 	}
-}, la = A(H, (e) => ({
+}, ua = A(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), ua = A(W(H), (e) => ({
+})), da = A(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), da = N(na, (e) => {
+})), fa = N(ra, (e) => {
 	switch (e) {
-		case "basic": return la;
-		case "x509": return ua;
+		case "basic": return ua;
+		case "x509": return da;
 	}
-}), fa = {
+}), pa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, pa = F(mi, (e) => fa[e]), ma = M(hi, Ai(fa)), ha = I([gi, gi], (e) => [e.notBefore, e.notAfter]), ga = j([_i, _i], (e, t) => ({
+}, ma = F(hi, (e) => pa[e]), ha = M(gi, ji(pa)), ga = I([_i, _i], (e) => [e.notBefore, e.notAfter]), _a = j([vi, vi], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), _a = {
+})), va = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, va = I([
+}, ya = I([
 	V,
 	V,
-	ca,
-	ra
+	la,
+	ia
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ya = j([
+]), ba = j([
 	H,
 	H,
-	da,
-	ia
+	fa,
+	aa
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), ba = I([
-	pa,
-	ha,
-	U(Hi)
+})), xa = I([
+	ma,
+	ga,
+	U(Ui)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), xa = I([pa, U(Hi)], (e) => [e.leafNodeSource, e.extensions]), Sa = I([
-	pa,
+]), Sa = I([ma, U(Ui)], (e) => [e.leafNodeSource, e.extensions]), Ca = I([
+	ma,
 	V,
-	U(Hi)
+	U(Ui)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ca = (e) => {
+]), wa = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ba(e);
-		case "update": return xa(e);
-		case "commit": return Sa(e);
+		case "key_package": return xa(e);
+		case "update": return Sa(e);
+		case "commit": return Ca(e);
 	}
-}, wa = j([ga, W(Ui)], (e, t) => ({
+}, Ta = j([_a, W(Wi)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ta = A(W(Ui), (e) => ({
+})), Ea = A(W(Wi), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Ea = j([H, W(Ui)], (e, t) => ({
+})), Da = j([H, W(Wi)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Da = N(ma, (e) => {
+})), Oa = N(ha, (e) => {
 	switch (e) {
-		case "key_package": return wa;
-		case "update": return Ta;
-		case "commit": return Ea;
+		case "key_package": return Ta;
+		case "update": return Ea;
+		case "commit": return Da;
 	}
-}), Oa = I([
-	xa,
-	V,
-	z
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), ka = I([
+}), ka = I([
 	Sa,
 	V,
 	z
@@ -4284,21 +4296,21 @@ var Zi = { mls10: 1 }, Qi = F(L, (e) => Zi[e]), $i = M(R, Ai(Zi)), ea = {
 	e,
 	e.groupId,
 	e.leafIndex
-]), Aa = (e) => {
+]), Aa = I([
+	Ca,
+	V,
+	z
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), ja = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ba(e);
-		case "update": return Oa(e);
-		case "commit": return ka(e);
+		case "key_package": return xa(e);
+		case "update": return ka(e);
+		case "commit": return Aa(e);
 	}
-}, ja = j([
-	Ta,
-	H,
-	B
-], (e, t, n) => ({
-	...e,
-	groupId: t,
-	leafIndex: n
-})), Ma = j([
+}, Ma = j([
 	Ea,
 	H,
 	B
@@ -4306,32 +4318,40 @@ var Zi = { mls10: 1 }, Qi = F(L, (e) => Zi[e]), $i = M(R, Ai(Zi)), ea = {
 	...e,
 	groupId: t,
 	leafIndex: n
+})), Na = j([
+	Da,
+	H,
+	B
+], (e, t, n) => ({
+	...e,
+	groupId: t,
+	leafIndex: n
 }));
-N(ma, (e) => {
+N(ha, (e) => {
 	switch (e) {
-		case "key_package": return wa;
-		case "update": return ja;
-		case "commit": return Ma;
+		case "key_package": return Ta;
+		case "update": return Ma;
+		case "commit": return Na;
 	}
 });
-var Na = I([va, Aa], (e) => [e, e]), Pa = I([
-	va,
-	Ca,
+var Pa = I([ya, ja], (e) => [e, e]), Fa = I([
+	ya,
+	wa,
 	V
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Fa = j([
-	ya,
-	Da,
+]), Ia = j([
+	ba,
+	Oa,
 	H
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ia = M(Fa, (e) => e.leafNodeSource === "key_package" ? e : void 0), La = M(Fa, (e) => e.leafNodeSource === "commit" ? e : void 0), Ra = M(Fa, (e) => e.leafNodeSource === "update" ? e : void 0);
-function za(e, t, n) {
+})), La = M(Ia, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ra = M(Ia, (e) => e.leafNodeSource === "commit" ? e : void 0), za = M(Ia, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Ba(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4351,66 +4371,66 @@ function za(e, t, n) {
 		};
 	}
 }
-async function Ba(e, t, n) {
-	return {
-		...e,
-		signature: await Yi(t, "LeafNodeTBS", P(Na)(e), n)
-	};
-}
 async function Va(e, t, n) {
 	return {
 		...e,
-		signature: await Yi(t, "LeafNodeTBS", P(Na)(e), n)
+		signature: await Xi(t, "LeafNodeTBS", P(Pa)(e), n)
 	};
 }
-function Ha(e, t, n, r) {
-	return Xi(e.signaturePublicKey, "LeafNodeTBS", P(Na)(za(e, t, n)), e.signature, r);
+async function Ha(e, t, n) {
+	return {
+		...e,
+		signature: await Xi(t, "LeafNodeTBS", P(Pa)(e), n)
+	};
 }
-function Ua(e, t) {
-	return Xi(e.signaturePublicKey, "LeafNodeTBS", P(Na)(e), e.signature, t);
+function Ua(e, t, n, r) {
+	return Zi(e.signaturePublicKey, "LeafNodeTBS", P(Pa)(Ba(e, t, n)), e.signature, r);
+}
+function Wa(e, t) {
+	return Zi(e.signaturePublicKey, "LeafNodeTBS", P(Pa)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Wa = I([
-	Qi,
-	Fi,
+var Ga = I([
+	$i,
+	Ii,
 	V,
-	Pa,
-	U(Hi)
+	Fa,
+	U(Ui)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ga = j([
-	$i,
-	Ii,
+]), Ka = j([
+	ea,
+	Li,
 	H,
-	Ia,
-	W(Ui)
+	La,
+	W(Wi)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Ka = I([Wa, V], (e) => [e, e.signature]), qa = j([Ga, H], (e, t) => ({
+})), qa = I([Ga, V], (e) => [e, e.signature]), Ja = j([Ka, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Ja(e, t, n) {
+async function Ya(e, t, n) {
 	return {
 		...e,
-		signature: await Yi(t, "KeyPackageTBS", P(Wa)(e), n)
+		signature: await Xi(t, "KeyPackageTBS", P(Ga)(e), n)
 	};
 }
-async function Ya(e, t) {
-	return Xi(e.leafNode.signaturePublicKey, "KeyPackageTBS", P(Wa)(e), e.signature, t);
+async function Xa(e, t) {
+	return Zi(e.leafNode.signaturePublicKey, "KeyPackageTBS", P(Ga)(e), e.signature, t);
 }
-function Xa(e, t) {
-	return Ei("MLS 1.0 KeyPackage Reference", P(Ka)(e), t);
+function Za(e, t) {
+	return Di("MLS 1.0 KeyPackage Reference", P(qa)(e), t);
 }
-async function Za(e, t, n, r, i, a, o) {
+async function Qa(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4425,11 +4445,11 @@ async function Za(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Ja({
+		publicPackage: await Ya({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Va(u, i.signKey, a.signature),
+			leafNode: await Ha(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
@@ -4437,7 +4457,7 @@ async function Za(e, t, n, r, i, a, o) {
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
 function K(e, t, n, r, i) {
-	return i.expand(e, P(fi([
+	return i.expand(e, P(pi([
 		L,
 		V,
 		V
@@ -4450,56 +4470,56 @@ function K(e, t, n, r, i) {
 async function q(e, t, n) {
 	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function Qa(e, t, n, r, i) {
+async function $a(e, t, n, r, i) {
 	return K(e, t, P(z)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var $a = {
+var eo = {
 	external: 1,
 	resumption: 2
-}, eo = F(mi, (e) => $a[e]), to = M(hi, Ai($a)), no = {
+}, to = F(hi, (e) => eo[e]), no = M(gi, ji(eo)), ro = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, ro = F(mi, (e) => no[e]), io = M(hi, Ai(no)), ao = I([eo, V], (e) => [e.psktype, e.pskId]), oo = I([
-	eo,
-	ro,
+}, io = F(hi, (e) => ro[e]), ao = M(gi, ji(ro)), oo = I([to, V], (e) => [e.psktype, e.pskId]), so = I([
+	to,
+	io,
 	V,
-	gi
+	_i
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), so = j([
-	io,
+]), co = j([
+	ao,
 	H,
-	_i
+	vi
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), co = (e) => {
+})), lo = (e) => {
 	switch (e.psktype) {
-		case "external": return ao(e);
-		case "resumption": return oo(e);
+		case "external": return oo(e);
+		case "resumption": return so(e);
 	}
-}, lo = N(to, (e) => {
+}, uo = N(no, (e) => {
 	switch (e) {
 		case "external": return A(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return A(so, (t) => ({
+		case "resumption": return A(co, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), uo = I([co, V], (e) => [e, e.pskNonce]), fo = j([lo, H], (e, t) => ({
+}), fo = I([lo, V], (e) => [e, e.pskNonce]), po = j([uo, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), po = I([
-	uo,
+})), mo = I([
+	fo,
 	L,
 	L
 ], (e) => [
@@ -4507,16 +4527,16 @@ var $a = {
 	e.index,
 	e.count
 ]);
-async function mo(e, t, n, r, i, a) {
+async function ho(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", P(po)({
+	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", P(mo)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var ho = {
+var go = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4524,86 +4544,86 @@ var ho = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, go = F(L, (e) => ho[e]), _o = M(R, Ai(ho)), vo = F(Ka, (e) => e.keyPackage), yo = A(qa, (e) => ({ keyPackage: e })), bo = F(Pa, (e) => e.leafNode), xo = A(Ra, (e) => ({ leafNode: e })), So = F(z, (e) => e.removed), Co = A(B, (e) => ({ removed: e })), wo = F(uo, (e) => e.preSharedKeyId), To = A(fo, (e) => ({ preSharedKeyId: e })), Eo = I([
+}, _o = F(L, (e) => go[e]), vo = M(R, ji(go)), yo = F(qa, (e) => e.keyPackage), bo = A(Ja, (e) => ({ keyPackage: e })), xo = F(Fa, (e) => e.leafNode), So = A(za, (e) => ({ leafNode: e })), Co = F(z, (e) => e.removed), wo = A(B, (e) => ({ removed: e })), To = F(fo, (e) => e.preSharedKeyId), Eo = A(po, (e) => ({ preSharedKeyId: e })), Do = I([
 	V,
-	Qi,
-	Fi,
-	U(Hi)
+	$i,
+	Ii,
+	U(Ui)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Do = j([
+]), Oo = j([
 	H,
-	$i,
-	Ii,
-	W(Ui)
+	ea,
+	Li,
+	W(Wi)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Oo = F(V, (e) => e.kemOutput), ko = A(H, (e) => ({ kemOutput: e })), Ao = F(U(Hi), (e) => e.extensions), jo = A(W(Ui), (e) => ({ extensions: e })), Mo = I([go, vo], (e) => [e.proposalType, e.add]), No = I([go, bo], (e) => [e.proposalType, e.update]), Po = I([go, So], (e) => [e.proposalType, e.remove]), Fo = I([go, wo], (e) => [e.proposalType, e.psk]), Io = I([go, Eo], (e) => [e.proposalType, e.reinit]), Lo = I([go, Oo], (e) => [e.proposalType, e.externalInit]), Ro = I([go, Ao], (e) => [e.proposalType, e.groupContextExtensions]), zo = I([L, V], (e) => [e.proposalType, e.proposalData]), Bo = (e) => {
+})), ko = F(V, (e) => e.kemOutput), Ao = A(H, (e) => ({ kemOutput: e })), jo = F(U(Ui), (e) => e.extensions), Mo = A(W(Wi), (e) => ({ extensions: e })), No = I([_o, yo], (e) => [e.proposalType, e.add]), Po = I([_o, xo], (e) => [e.proposalType, e.update]), Fo = I([_o, Co], (e) => [e.proposalType, e.remove]), Io = I([_o, To], (e) => [e.proposalType, e.psk]), Lo = I([_o, Do], (e) => [e.proposalType, e.reinit]), Ro = I([_o, ko], (e) => [e.proposalType, e.externalInit]), zo = I([_o, jo], (e) => [e.proposalType, e.groupContextExtensions]), Bo = I([L, V], (e) => [e.proposalType, e.proposalData]), Vo = (e) => {
 	switch (e.proposalType) {
-		case "add": return Mo(e);
-		case "update": return No(e);
-		case "remove": return Po(e);
-		case "psk": return Fo(e);
-		case "reinit": return Io(e);
-		case "external_init": return Lo(e);
-		case "group_context_extensions": return Ro(e);
-		default: return zo(e);
+		case "add": return No(e);
+		case "update": return Po(e);
+		case "remove": return Fo(e);
+		case "psk": return Io(e);
+		case "reinit": return Lo(e);
+		case "external_init": return Ro(e);
+		case "group_context_extensions": return zo(e);
+		default: return Bo(e);
 	}
-}, Vo = A(yo, (e) => ({
+}, Ho = A(bo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Ho = A(xo, (e) => ({
+})), Uo = A(So, (e) => ({
 	proposalType: "update",
 	update: e
-})), Uo = A(Co, (e) => ({
+})), Wo = A(wo, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Wo = A(To, (e) => ({
+})), Go = A(Eo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Go = A(Do, (e) => ({
+})), Ko = A(Oo, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Ko = A(ko, (e) => ({
+})), qo = A(Ao, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), qo = A(jo, (e) => ({
+})), Jo = A(Mo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Jo(e) {
+function Yo(e) {
 	return A(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Yo = ci(N(_o, (e) => {
+var Xo = li(N(vo, (e) => {
 	switch (e) {
-		case "add": return Vo;
-		case "update": return Ho;
-		case "remove": return Uo;
-		case "psk": return Wo;
-		case "reinit": return Go;
-		case "external_init": return Ko;
-		case "group_context_extensions": return qo;
+		case "add": return Ho;
+		case "update": return Uo;
+		case "remove": return Wo;
+		case "psk": return Go;
+		case "reinit": return Ko;
+		case "external_init": return qo;
+		case "group_context_extensions": return Jo;
 	}
-}), N(R, (e) => Jo(e))), Xo = {
+}), N(R, (e) => Yo(e))), Zo = {
 	proposal: 1,
 	reference: 2
-}, Zo = F(mi, (e) => Xo[e]), Qo = M(hi, Ai(Xo)), $o = I([Zo, Bo], (e) => [e.proposalOrRefType, e.proposal]), es = I([Zo, V], (e) => [e.proposalOrRefType, e.reference]), ts = (e) => {
+}, Qo = F(hi, (e) => Zo[e]), $o = M(gi, ji(Zo)), es = I([Qo, Vo], (e) => [e.proposalOrRefType, e.proposal]), ts = I([Qo, V], (e) => [e.proposalOrRefType, e.reference]), ns = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return $o(e);
-		case "reference": return es(e);
+		case "proposal": return es(e);
+		case "reference": return ts(e);
 	}
-}, ns = N(Qo, (e) => {
+}, rs = N($o, (e) => {
 	switch (e) {
-		case "proposal": return A(Yo, (t) => ({
+		case "proposal": return A(Xo, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -4614,21 +4634,21 @@ var Yo = ci(N(_o, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function rs(e, t, n, r, i) {
-	return i.seal(e, r, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function is(e, t, n, r, i) {
+	return i.seal(e, r, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function is(e, t, n, r, i, a) {
-	return a.open(e, r, i, P(fi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function as(e, t, n, r, i, a) {
+	return a.open(e, r, i, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var as = I([
-	Qi,
-	Fi,
+var os = I([
+	$i,
+	Ii,
 	V,
-	gi,
+	_i,
 	V,
 	V,
-	U(Hi)
+	U(Ui)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4637,14 +4657,14 @@ var as = I([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), os = j([
-	$i,
-	Ii,
+]), ss = j([
+	ea,
+	Li,
 	H,
-	_i,
+	vi,
 	H,
 	H,
-	W(Ui)
+	W(Wi)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4654,18 +4674,18 @@ var as = I([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function ss(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return K(await n.extract(t, i), "epoch", P(as)(e), n.size, n);
-}
 async function cs(e, t, n, r) {
-	return K(await r.extract(t, n), "joiner", P(as)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return K(await n.extract(t, i), "epoch", P(os)(e), n.size, n);
+}
+async function ls(e, t, n, r) {
+	return K(await r.extract(t, n), "joiner", P(os)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var ls = {
+var us = {
 	leaf: 1,
 	parent: 2
-}, us = F(mi, (e) => ls[e]), ds = M(hi, Ai(ls)), fs = I([
+}, ds = F(hi, (e) => us[e]), fs = M(gi, ji(us)), ps = I([
 	V,
 	V,
 	U(z)
@@ -4673,7 +4693,7 @@ var ls = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), ps = j([
+]), ms = j([
 	H,
 	H,
 	W(B)
@@ -4689,123 +4709,123 @@ function J(e) {
 function Y(e) {
 	return e;
 }
-function ms(e) {
+function hs(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function hs(e) {
+function gs(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function gs(e) {
+function _s(e) {
 	return e % 2 == 0;
 }
 function X(e) {
 	return J(e * 2);
 }
-function _s(e) {
+function vs(e) {
 	return Y(e / 2);
 }
 function Z(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function vs(e) {
+function ys(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function ys(e) {
-	return J((1 << ms(e)) - 1);
-}
 function bs(e) {
-	return ys(vs(e));
+	return J((1 << hs(e)) - 1);
 }
 function xs(e) {
-	let t = hs(e);
+	return bs(ys(e));
+}
+function Ss(e) {
+	let t = gs(e);
 	if (t === 0) throw new O("leaf node has no children");
 	return J(e ^ 1 << t - 1);
 }
-function Ss(e) {
-	let t = hs(e);
+function Cs(e) {
+	let t = gs(e);
 	if (t === 0) throw new O("leaf node has no children");
 	return J(e ^ 3 << t - 1);
 }
-function Cs(e, t) {
-	if (e === bs(t)) throw new O("root node has no parent");
-	let n = hs(e), r = e >> n + 1 & 1;
+function ws(e, t) {
+	if (e === xs(t)) throw new O("root node has no parent");
+	let n = gs(e), r = e >> n + 1 & 1;
 	return J((e | 1 << n) ^ r << n + 1);
 }
-function ws(e, t) {
-	let n = Cs(e, t);
-	return e < n ? Ss(n) : xs(n);
-}
 function Ts(e, t) {
-	let n = bs(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Cs(e, t), r.push(e);
-	return r;
+	let n = ws(e, t);
+	return e < n ? Cs(n) : Ss(n);
 }
 function Es(e, t) {
-	if (e === bs(t)) return [];
-	let n = Ts(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => ws(e, t));
+	let n = xs(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = ws(e, t), r.push(e);
+	return r;
 }
-function Ds(e, t, n) {
-	return Ts(e, Z(n)).includes(t);
+function Ds(e, t) {
+	if (e === xs(t)) return [];
+	let n = Es(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Ts(e, t));
+}
+function Os(e, t, n) {
+	return Es(e, Z(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Os = (e) => {
+var ks = (e) => {
 	switch (e.nodeType) {
-		case "parent": return I([us, fs], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return I([us, Pa], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return I([ds, ps], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return I([ds, Fa], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, ks = N(ds, (e) => {
+}, As = N(fs, (e) => {
 	switch (e) {
-		case "parent": return A(ps, (t) => ({
+		case "parent": return A(ms, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return A(Fa, (t) => ({
+		case "leaf": return A(Ia, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function As(e) {
+function js(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function js(e) {
+function Ms(e) {
 	if (e[e.length - 1] === void 0) throw new O("The last node in the ratchet tree must be non-blank.");
-	let t = Ms(e.length), n = e.slice();
+	let t = Ns(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ms(e) {
+function Ns(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Ns(e) {
+function Ps(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Ps = F(U(Oi(Os)), Ns), Fs = A(W(ki(ks)), js);
-function Is(e) {
-	let t = e.findIndex((e, t) => e === void 0 && gs(J(t)));
+var Fs = F(U(ki(ks)), Ps), Is = A(W(Ai(As)), Ms);
+function Ls(e) {
+	let t = e.findIndex((e, t) => e === void 0 && _s(J(t)));
 	if (!(t < 0)) return J(t);
 }
-function Ls(e) {
-	let t = Is(e);
+function Rs(e) {
+	let t = Ls(e);
 	return t === void 0 ? J(e.length + 1) : t;
 }
-function Rs(e, t) {
+function zs(e, t) {
 	let n = J(e.length + 1);
 	return [[
 		...e,
@@ -4817,10 +4837,10 @@ function Rs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function zs(e, t) {
-	let n = Is(e);
-	if (n === void 0) return Rs(e, t);
-	let r = _s(n), i = Ts(n, Z(e.length)), a = e.slice();
+function Bs(e, t) {
+	let n = Ls(e);
+	if (n === void 0) return zs(e, t);
+	let r = vs(n), i = Es(n, Z(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4839,53 +4859,53 @@ function zs(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Bs(e, t, n) {
-	let r = X(n), i = Ts(r, Z(e.length)), a = e.slice();
+function Vs(e, t, n) {
+	let r = X(n), i = Es(r, Z(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Vs(e, t) {
-	let n = X(t), r = Ts(n, Z(e.length)), i = e.slice();
+function Hs(e, t) {
+	let n = X(t), r = Es(n, Z(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Hs(i);
+	return i[n] = void 0, Us(i);
 }
-function Hs(e) {
-	return js(Ns(e));
-}
-function Us(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (gs(t)) return [];
-		let n = xs(t), r = Ss(t), i = Us(e, n), a = Us(e, r);
-		return [...i, ...a];
-	}
-	return gs(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+function Us(e) {
+	return Ms(Ps(e));
 }
 function Ws(e, t) {
-	let n = X(e), r = _s(J(t.length)), i = Es(n, r);
-	return Ts(n, r).filter((e, n) => Us(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (_s(t)) return [];
+		let n = Ss(t), r = Cs(t), i = Ws(e, n), a = Ws(e, r);
+		return [...i, ...a];
+	}
+	return _s(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
 }
 function Gs(e, t) {
-	let n = X(e), r = Z(t.length), i = Es(n, r);
-	return Ts(n, r).reduce((e, n, r) => {
-		let a = Us(t, i[r]);
+	let n = X(e), r = vs(J(t.length)), i = Ds(n, r);
+	return Es(n, r).filter((e, n) => Ws(t, i[n]).length !== 0);
+}
+function Ks(e, t) {
+	let n = X(e), r = Z(t.length), i = Ds(n, r);
+	return Es(n, r).reduce((e, n, r) => {
+		let a = Ws(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Ks(e, t) {
+function qs(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = J(t);
-		gs(e) && r(_s(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		_s(e) && r(vs(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4893,12 +4913,12 @@ function Ks(e, t) {
 			}
 		});
 	}
-	return Hs(n);
+	return Us(n);
 }
-function qs(e, t, n) {
-	let r = bs(Z(e.length)), i = X(t);
+function Js(e, t, n) {
+	let r = xs(Z(e.length)), i = X(t);
 	for (; i != r;) {
-		i = Cs(i, Z(e.length));
+		i = ws(i, Z(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new O("Expected parent node");
@@ -4907,40 +4927,40 @@ function qs(e, t, n) {
 		}
 	}
 }
-function Js(e, t) {
-	return qs(e, _s(t), (e, t) => e)?.[0] ?? bs(Z(e.length));
-}
 function Ys(e, t) {
+	return Js(e, vs(t), (e, t) => e)?.[0] ?? xs(Z(e.length));
+}
+function Xs(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (gs(J(n)) && e !== void 0) {
+		if (_s(J(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new O("Found parent node in leaf node position");
-			return G(P(Pa)(e.leaf), P(Pa)(t));
+			return G(P(Fa)(e.leaf), P(Fa)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : _s(J(n));
+	return n === -1 ? void 0 : vs(J(n));
 }
-function Xs(e, t) {
+function Zs(e, t) {
 	let n = e[X(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new E("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Zs = I([
-	us,
+var Qs = I([
+	ds,
 	z,
-	Oi(Pa)
+	ki(Fa)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), Qs = j([B, ki(Fa)], (e, t) => ({
+]), $s = j([B, Ai(Ia)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), $s = I([
-	us,
-	Oi(fs),
+})), ec = I([
+	ds,
+	ki(ps),
 	V,
 	V
 ], (e) => [
@@ -4948,8 +4968,8 @@ var Zs = I([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), ec = j([
-	ki(ps),
+]), tc = j([
+	Ai(ms),
 	H,
 	H
 ], (e, t, n) => ({
@@ -4958,22 +4978,22 @@ var Zs = I([
 	leftHash: t,
 	rightHash: n
 }));
-N(ds, (e) => {
+N(fs, (e) => {
 	switch (e) {
-		case "leaf": return Qs;
-		case "parent": return ec;
+		case "leaf": return $s;
+		case "parent": return tc;
 	}
 });
-async function tc(e, t) {
-	return nc(e, ys(e.length), t);
+async function nc(e, t) {
+	return rc(e, bs(e.length), t);
 }
-async function nc(e, t, n) {
-	if (gs(t)) {
+async function rc(e, t, n) {
+	if (_s(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new O("Somehow found parent node in leaf position");
-		let i = P(Zs)({
+		let i = P(Qs)({
 			nodeType: "leaf",
-			leafIndex: _s(t),
+			leafIndex: vs(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
@@ -4981,17 +5001,17 @@ async function nc(e, t, n) {
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new O("Somehow found leaf node in parent position");
-		let i = await nc(e, xs(t), n), a = await nc(e, Ss(t), n), o = {
+		let i = await rc(e, Ss(t), n), a = await rc(e, Cs(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(P($s)(o));
+		return await n.digest(P(ec)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var rc = I([
+var ic = I([
 	V,
 	V,
 	V
@@ -5000,25 +5020,25 @@ var rc = I([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function ic(e, t) {
+function ac(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function ac(e, t) {
+async function oc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || ic(n, await oc(e, t));
+	return n.length === 0 || ac(n, await sc(e, t));
 }
-function oc(e, t) {
+function sc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = J(i);
-		if (!gs(a) || r === void 0) return n;
-		let o = { ...await n }, s = bs(Z(e.length));
+		if (!_s(a) || r === void 0) return n;
+		let o = { ...await n }, s = xs(Z(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await cc(e, a, t);
+			let [r, i] = await lc(e, a, t);
 			if (i === void 0) throw new O("Reached root before completing parent hash coeverage");
-			let s = sc(n);
+			let s = cc(n);
 			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -5031,41 +5051,41 @@ function oc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function sc(e) {
+function cc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function cc(e, t, n) {
-	let r = bs(Z(e.length));
+async function lc(e, t, n) {
+	let r = xs(Z(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Js(e, t), a = e[i];
+	let i = Ys(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Ss(i) : xs(i);
+	let o = t < i ? Cs(i) : Ss(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new O("Expected non-blank parent Node");
-	let s = await nc(Ks(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await rc(qs(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(P(rc)(c)), i];
+	return [await n.digest(P(ic)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var lc = I([V, V], (e) => [e.kemOutput, e.ciphertext]), uc = j([H, H], (e, t) => ({
+var uc = I([V, V], (e) => [e.kemOutput, e.ciphertext]), dc = j([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), dc = I([V, U(lc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), fc = j([H, W(uc)], (e, t) => ({
+})), fc = I([V, U(uc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), pc = j([H, W(dc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), pc = I([Pa, U(dc)], (e) => [e.leafNode, e.nodes]), mc = j([La, W(fc)], (e, t) => ({
+})), mc = I([Fa, U(fc)], (e) => [e.leafNode, e.nodes]), hc = j([Ra, W(pc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function hc(e, t, n, r, i, a = []) {
+async function gc(e, t, n, r, i, a = []) {
 	let o = e[X(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new O("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Gs(t, e), d = e.slice();
-	yc(d, t);
-	let [f, p] = await vc(u, s, t, d, i, new Set(a)), m = await _c(u, p, i), h = await cc(m, X(t), i.hash), g = await Ba({
+	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Ks(t, e), d = e.slice();
+	bc(d, t);
+	let [f, p] = await yc(u, s, t, d, i, new Set(a)), m = await vc(u, p, i), h = await lc(m, X(t), i.hash), g = await Va({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5080,7 +5100,7 @@ async function hc(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await tc(m, i.hash), te = {
+	let ee = await nc(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -5089,17 +5109,17 @@ async function hc(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(gc(e, m, te, i)))
+			nodes: await Promise.all(ne.map(_c(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function gc(e, t, n, r) {
+function _c(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: As(t[i.nodeIndex]),
+		hpkePublicKey: js(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await rs(await r.hpke.importPublicKey(As(e[t])), "UpdatePathNode", P(as)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await is(await r.hpke.importPublicKey(js(e[t])), "UpdatePathNode", P(os)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5107,9 +5127,9 @@ function gc(e, t, n, r) {
 		}))
 	});
 }
-async function _c(e, t, n) {
+async function vc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await cc(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await lc(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new O("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -5121,7 +5141,7 @@ async function _c(e, t, n) {
 	}
 	return t;
 }
-async function vc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function yc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5142,10 +5162,10 @@ async function vc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function yc(e, t) {
-	for (let n of Ts(X(t), Z(e.length))) e[n] = void 0;
+function bc(e, t) {
+	for (let n of Es(X(t), Z(e.length))) e[n] = void 0;
 }
-async function bc(e, t, n, r, i = !1) {
+async function xc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[X(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new O("Leaf node not defined or is parent");
@@ -5157,12 +5177,12 @@ async function bc(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Ws(t, e).reverse();
-	yc(a, t);
+	let o = Gs(t, e).reverse();
+	bc(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new E("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await cc(a, t, r);
+		let n = await lc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5172,17 +5192,17 @@ async function bc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await cc(a, X(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
+	if (!G((await lc(a, X(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
 	return a;
 }
-function xc(e, t, n) {
-	let r = Gs(n, e);
-	for (let { nodeIndex: n } of r) if (Ds(X(t), n, e.length)) return n;
+function Sc(e, t, n) {
+	let r = Ks(n, e);
+	for (let { nodeIndex: n } of r) if (Os(X(t), n, e.length)) return n;
 	throw new E("Could not find common ancestor");
 }
-function Sc(e, t, n, r) {
-	let i = Gs(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Ds(X(t), a, e.length)) return {
+function Cc(e, t, n, r) {
+	let i = Ks(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Os(X(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -5190,32 +5210,32 @@ function Sc(e, t, n, r) {
 	throw new E("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Cc = I([U(ts), Oi(pc)], (e) => [e.proposals, e.path]), wc = j([W(ns), ki(mc)], (e, t) => ({
+var wc = I([U(ns), ki(mc)], (e) => [e.proposals, e.path]), Tc = j([W(rs), Ai(hc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Tc = {
+})), Ec = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Ec = F(mi, (e) => Tc[e]), Dc = M(hi, Ai(Tc)), Oc = {
+}, Dc = F(hi, (e) => Ec[e]), Oc = M(gi, ji(Ec)), kc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, kc = (e) => F(L, (e) => Oc[e])(e), Ac = M(R, Ai(Oc)), jc = {
+}, Ac = (e) => F(L, (e) => kc[e])(e), jc = M(R, ji(kc)), Mc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Mc = F(mi, (e) => jc[e]), Nc = M(hi, Ai(jc)), Pc = (e) => {
+}, Nc = F(hi, (e) => Mc[e]), Pc = M(gi, ji(Mc)), Fc = (e) => {
 	switch (e.senderType) {
-		case "member": return I([Mc, z], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return I([Mc, z], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return I([Nc, z], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return I([Nc, z], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Mc(e.senderType);
+		case "new_member_commit": return Nc(e.senderType);
 	}
-}, Fc = N(Nc, (e) => {
+}, Ic = N(Pc, (e) => {
 	switch (e) {
 		case "member": return A(B, (t) => ({
 			senderType: e,
@@ -5229,10 +5249,10 @@ var Cc = I([U(ts), Oi(pc)], (e) => [e.proposals, e.path]), wc = j([W(ns), ki(mc)
 		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Ic(e) {
+function Lc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Lc = I([
+var Rc = I([
 	z,
 	z,
 	(e) => [4, (t, n) => {
@@ -5242,50 +5262,50 @@ var Lc = I([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Rc = I([
+]), zc = I([
 	V,
-	gi,
-	Ec
+	_i,
+	Dc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function zc(e, t) {
+function Bc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Bc(e, t, n) {
-	let r = zc(e, n), i = e.hpke.keyLength;
+async function Vc(e, t, n) {
+	let r = Bc(e, n), i = e.hpke.keyLength;
 	return await K(t, "key", r, i, e.kdf);
 }
-async function Vc(e, t, n) {
-	let r = zc(e, n), i = e.hpke.nonceLength;
+async function Hc(e, t, n) {
+	let r = Bc(e, n), i = e.hpke.nonceLength;
 	return await K(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Hc = I([Ec, V], (e) => [e.contentType, e.applicationData]), Uc = I([Ec, Bo], (e) => [e.contentType, e.proposal]), Wc = I([Ec, Cc], (e) => [e.contentType, e.commit]), Gc = (e) => {
+var Uc = I([Dc, V], (e) => [e.contentType, e.applicationData]), Wc = I([Dc, Vo], (e) => [e.contentType, e.proposal]), Gc = I([Dc, wc], (e) => [e.contentType, e.commit]), Kc = (e) => {
 	switch (e.contentType) {
-		case "application": return Hc(e);
-		case "proposal": return Uc(e);
-		case "commit": return Wc(e);
+		case "application": return Uc(e);
+		case "proposal": return Wc(e);
+		case "commit": return Gc(e);
 	}
-}, Kc = A(H, (e) => ({
+}, qc = A(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), qc = A(Yo, (e) => ({
+})), Jc = A(Xo, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Jc = A(wc, (e) => ({
+})), Yc = A(Tc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Yc = N(Dc, (e) => {
+})), Xc = N(Oc, (e) => {
 	switch (e) {
-		case "application": return Kc;
-		case "proposal": return qc;
-		case "commit": return Jc;
+		case "application": return qc;
+		case "proposal": return Jc;
+		case "commit": return Yc;
 	}
 });
-function Xc(e, t, n) {
+function Zc(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5294,40 +5314,40 @@ function Xc(e, t, n) {
 		context: n
 	};
 }
-var Zc = I([
+var Qc = I([
 	V,
-	gi,
-	Pc,
+	_i,
+	Fc,
 	V,
-	Gc
+	Kc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), Qc = j([
+]), $c = j([
 	H,
-	_i,
-	Fc,
+	vi,
+	Ic,
 	H,
-	Yc
+	Xc
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), $c = I([
-	Qi,
-	kc,
-	Zc,
+})), el = I([
+	$i,
+	Ac,
+	Qc,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return as(e.context);
+			case "new_member_commit": return os(e.context);
 			case "external":
-			case "new_member_proposal": return pi;
+			case "new_member_proposal": return mi;
 		}
 	}
 ], (e) => [
@@ -5335,19 +5355,19 @@ var Zc = I([
 	e.wireformat,
 	e.content,
 	e
-]), el = (e) => {
+]), tl = (e) => {
 	switch (e.contentType) {
-		case "commit": return tl(e);
+		case "commit": return nl(e);
 		case "application":
-		case "proposal": return pi;
+		case "proposal": return mi;
 	}
-}, tl = F(V, (e) => e.confirmationTag), nl = I([V, el], (e) => [e.signature, e]), rl = A(H, (e) => ({
+}, nl = F(V, (e) => e.confirmationTag), rl = I([V, tl], (e) => [e.signature, e]), il = A(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function il(e) {
+function al(e) {
 	switch (e) {
-		case "commit": return j([H, rl], (e, t) => ({
+		case "commit": return j([H, il], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -5358,19 +5378,19 @@ function il(e) {
 		}));
 	}
 }
-async function al(e, t, n, r, i, a) {
-	return Xi(e, "FramedContentTBS", P($c)(Xc(n, t, i)), r.signature, a);
-}
-function ol(e, t, n) {
-	return Yi(e, "FramedContentTBS", P($c)(t), n);
+async function ol(e, t, n, r, i, a) {
+	return Zi(e, "FramedContentTBS", P(el)(Zc(n, t, i)), r.signature, a);
 }
 function sl(e, t, n) {
+	return Xi(e, "FramedContentTBS", P(el)(t), n);
+}
+function cl(e, t, n) {
 	return n.mac(e, t);
 }
-function cl(e, t, n, r) {
+function ll(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function ll(e, t, n, r, i, a, o) {
+async function ul(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5384,40 +5404,40 @@ async function ll(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await ol(a, s, o);
+	}, c = await sl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var ul = I([
-	kc,
-	Zc,
-	nl
+var dl = I([
+	Ac,
+	Qc,
+	rl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-N(Qc, (e) => A(il(e.contentType), (t) => ({
+N($c, (e) => A(al(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var dl = I([$c, nl], (e) => [e.contentTbs, e.auth]);
-function fl(e, t, n) {
-	return n.mac(e, P(dl)(t));
+var fl = I([el, rl], (e) => [e.contentTbs, e.auth]);
+function pl(e, t, n) {
+	return n.mac(e, P(fl)(t));
 }
-function pl(e, t, n, r) {
-	return r.verifyMac(e, n, P(dl)(t));
+function ml(e, t, n, r) {
+	return r.verifyMac(e, n, P(fl)(t));
 }
-function ml(e, t) {
-	return Ei("MLS 1.0 Proposal Reference", P(ul)(e), t);
+function hl(e, t) {
+	return Di("MLS 1.0 Proposal Reference", P(dl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var hl = I([
-	as,
-	U(Hi),
+var gl = I([
+	os,
+	U(Ui),
 	V,
 	z
 ], (e) => [
@@ -5425,9 +5445,9 @@ var hl = I([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), gl = j([
-	os,
-	W(Ui),
+]), _l = j([
+	ss,
+	W(Wi),
 	H,
 	B
 ], (e, t, n, r) => ({
@@ -5435,43 +5455,43 @@ var hl = I([
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), _l = I([hl, V], (e) => [e, e.signature]), vl = j([gl, H], (e, t) => ({
+})), vl = I([gl, V], (e) => [e, e.signature]), yl = j([_l, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-function yl(e) {
+function bl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Fs(t.extensionData, 0);
+		let e = Is(t.extensionData, 0);
 		if (e === void 0) throw new D("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function bl(e, t, n) {
-	let r = await Yi(t, "GroupInfoTBS", P(hl)(e), n);
+async function xl(e, t, n) {
+	let r = await Xi(t, "GroupInfoTBS", P(gl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function xl(e, t, n) {
-	return Xi(t, "GroupInfoTBS", P(hl)(e), e.signature, n);
+function Sl(e, t, n) {
+	return Zi(t, "GroupInfoTBS", P(gl)(e), e.signature, n);
 }
-async function Sl(e, t, n, r) {
-	let i = await q(await ss(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Cl(e, t, n, r) {
+	let i = await q(await cs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Cl(e, t, n) {
+async function wl(e, t, n) {
 	return q(await n.extract(e, t), "welcome", n);
 }
-async function wl(e, t, n, r, i) {
+async function Tl(e, t, n, r, i) {
 	return K(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Tl(e, t, n, r) {
-	let i = await ss(n, e, r, t), a = await q(i, "encryption", r);
-	return [await El(i, r), a];
+async function El(e, t, n, r) {
+	let i = await cs(n, e, r, t), a = await q(i, "encryption", r);
+	return [await Dl(i, r), a];
 }
-async function El(e, t) {
+async function Dl(e, t) {
 	return {
 		initSecret: await q(e, "init", t),
 		senderDataSecret: await q(e, "sender data", t),
@@ -5483,8 +5503,8 @@ async function El(e, t) {
 		epochAuthenticator: await q(e, "authentication", t)
 	};
 }
-async function Dl(e, t, n, r, i) {
-	let a = await cs(n, e, t, i), o = await Cl(a, r, i), [s, c] = await Tl(a, r, n, i);
+async function Ol(e, t, n, r, i) {
+	let a = await ls(n, e, t, i), o = await wl(a, r, i), [s, c] = await El(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5493,27 +5513,27 @@ async function Dl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ol = I([
+var kl = I([
 	V,
 	z,
-	Si(z, V)
+	Ci(z, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), kl = j([
+]), Al = j([
 	H,
 	B,
-	Ci(B, H)
+	wi(B, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Al = I([Ol, Ol], (e) => [e.handshake, e.application]), jl = j([kl, kl], (e, t) => ({
+})), jl = I([kl, kl], (e) => [e.handshake, e.application]), Ml = j([Al, Al], (e, t) => ({
 	handshake: e,
 	application: t
-})), Ml = U(Al), Nl = W(jl);
-function Pl(e) {
+})), Nl = U(jl), Pl = W(Ml);
+function Fl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5522,54 +5542,54 @@ function Pl(e) {
 	}
 	return t;
 }
-function Fl(e, t, n) {
-	let r = Array(vs(e)), i = bs(e);
-	return r[i] = t, Ll(r, i, n);
+function Il(e, t, n) {
+	let r = Array(ys(e)), i = xs(e);
+	return r[i] = t, Rl(r, i, n);
 }
-async function Il(e, t, n) {
-	let r = await Fl(e, t, n);
+async function Ll(e, t, n) {
+	let r = await Il(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await Kl(e, "application", n);
+		let t = await ql(e, "application", n);
 		return {
-			handshake: await Kl(e, "handshake", n),
+			handshake: await ql(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Ll(e, t, n) {
-	if (gs(t)) return e;
-	let r = xs(t), i = Ss(t), a = e[t];
+async function Rl(e, t, n) {
+	if (_s(t)) return e;
+	let r = Ss(t), i = Cs(t), a = e[t];
 	if (a === void 0) throw new O("Bad node index for secret tree");
 	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Ll(await Ll(e, r, n), i, n);
-}
-async function Rl(e, t, n) {
-	return await Qa(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+	return e[r] = o, e[i] = s, Rl(await Rl(e, r, n), i, n);
 }
 async function zl(e, t, n) {
-	return await Qa(e, "key", t, n.hpke.keyLength, n.kdf);
+	return await $a(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Bl(e, t, n, r) {
-	let i = await Rl(e, t, r);
+async function Bl(e, t, n) {
+	return await $a(e, "key", t, n.hpke.keyLength, n.kdf);
+}
+async function Vl(e, t, n, r) {
+	let i = await zl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new E("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Vl(e, t, n, r) {
+async function Hl(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new O("Bad node index for secret tree");
-	return Hl(i, t, Gl(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return Ul(i, t, Kl(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Hl(e, t, n, r, i, a, o, s) {
-	let c = await Qa(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Ul(e, t, n, r, i, a, o, s) {
+	let c = await $a(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Ul(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Wl(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Ul(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Wl(n, r, i, c), f = o === "application" ? {
+async function Wl(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Gl(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5589,21 +5609,21 @@ async function Ul(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Wl(e, t, n, r) {
-	let i = await zl(e, t, r);
+async function Gl(e, t, n, r) {
+	let i = await Bl(e, t, r);
 	return {
-		nonce: await Bl(e, t, n, r),
+		nonce: await Vl(e, t, n, r),
 		key: i
 	};
 }
-function Gl(e, t) {
+function Kl(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Kl(e, t, n) {
+async function ql(e, t, n) {
 	return {
 		secret: await K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
@@ -5611,104 +5631,104 @@ async function Kl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var ql = I([
-	kc,
-	Zc,
+var Jl = I([
+	Ac,
+	Qc,
 	V
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Jl(e, t, n) {
-	let [r, i] = ql(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Yl(e, t, n) {
+	let [r, i] = Jl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Yl(e, t, n) {
+function Xl(e, t, n) {
 	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Xl = I([
+var Zl = I([
 	V,
-	Oi(V),
-	U(uo)
+	ki(V),
+	U(fo)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Zl = j([
+]), Ql = j([
 	H,
-	ki(H),
-	W(fo)
+	Ai(H),
+	W(po)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), Ql = I([V, lc], (e) => [e.newMember, e.encryptedGroupSecrets]), $l = j([H, uc], (e, t) => ({
+})), $l = I([V, uc], (e) => [e.newMember, e.encryptedGroupSecrets]), eu = j([H, dc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), eu = I([
-	Fi,
-	U(Ql),
+})), tu = I([
+	Ii,
+	U($l),
 	V
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), tu = j([
-	Ii,
-	W($l),
+]), nu = j([
+	Li,
+	W(eu),
 	H
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function nu(e, t) {
+function ru(e, t) {
 	return K(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function ru(e, t) {
+function iu(e, t) {
 	return K(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function iu(e, t, n) {
-	let r = await ru(t, n), i = await nu(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, P(_l)(e));
+async function au(e, t, n) {
+	let r = await iu(t, n), i = await ru(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, P(vl)(e));
 }
-async function au(e, t, n, r) {
-	let i = await Cl(t, n, r.kdf), a = await ru(i, r), o = await nu(i, r);
-	return vl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function ou(e, t, n, r) {
+	let i = await wl(t, n, r.kdf), a = await iu(i, r), o = await ru(i, r);
+	return yl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function ou(e, t, n, r) {
-	return rs(e, "Welcome", t, P(Xl)(n), r);
+function su(e, t, n, r) {
+	return is(e, "Welcome", t, P(Zl)(n), r);
 }
-async function su(e, t, n, r) {
+async function cu(e, t, n, r) {
 	let i = n.secrets.find((e) => G(e.newMember, t));
 	if (i === void 0) throw new E("No matching secret found");
-	return Zl(await is(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return Ql(await as(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function cu(e) {
+function lu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function lu(e, t, n, r) {
-	let i = bs(Z(e.length)), a = (await uu(e, t, n, r))[i];
+async function uu(e, t, n, r) {
+	let i = xs(Z(e.length)), a = (await du(e, t, n, r))[i];
 	if (a === void 0) throw new O("Could not find secret for root");
 	return q(a, "path", r);
 }
-async function uu(e, t, n, r) {
-	let i = bs(Z(e.length)), a = t, o = { [t]: n };
+async function du(e, t, n, r) {
+	let i = xs(Z(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Js(e, a);
+		let t = Ys(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Si(z, V), Ci(B, H);
-function du(e, t) {
+Ci(z, V), wi(B, H);
+function fu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5717,7 +5737,7 @@ function du(e, t) {
 		}
 	};
 }
-function fu(e, t) {
+function pu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5726,7 +5746,7 @@ function fu(e, t) {
 		}
 	};
 }
-async function pu(e, t, n) {
+async function mu(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5737,13 +5757,13 @@ async function pu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var mu = I([Bo, Oi(z)], (e) => [e.proposal, e.senderLeafIndex]), hu = j([Yo, ki(B)], (e, t) => ({
+var hu = I([Vo, ki(z)], (e) => [e.proposal, e.senderLeafIndex]), gu = j([Xo, Ai(B)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-bi(mu), xi(hu);
-function gu(e, t, n, r) {
-	let i = Pn(e);
+xi(hu), Si(gu);
+function _u(e, t, n, r) {
+	let i = Fn(e);
 	return {
 		...t,
 		[i]: {
@@ -5753,90 +5773,90 @@ function gu(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var _u = { findPsk(e) {} };
-async function vu(e, t, n, r) {
+var vu = { findPsk(e) {} };
+async function yu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new E("Could not find pskId referenced in proposal");
-		return [await mo(o, i, c, a, e.length, n), [...s, i]];
+		return [await ho(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function yu(e, t, n) {
+function bu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var bu = j([
+var xu = j([
 	W(R),
 	W(R),
-	W(na)
+	W(ra)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), xu = { async validateCredential(e, t) {
+})), Su = { async validateCredential(e, t) {
 	return !0;
-} }, Su = {
+} }, Cu = {
 	compareKeyPackages(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Cu = {
+}, wu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, wu = {
+}, Tu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Tu = {
+}, Eu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Eu(e, t) {
+function Du(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Du = {
-	keyRetentionConfig: Cu,
-	lifetimeConfig: wu,
-	keyPackageEqualityConfig: Su,
-	paddingConfig: Tu,
-	authService: xu
-}, Ou = j([H, da], (e, t) => ({
+var Ou = {
+	keyRetentionConfig: wu,
+	lifetimeConfig: Tu,
+	keyPackageEqualityConfig: Cu,
+	paddingConfig: Eu,
+	authService: Su
+}, ku = j([H, fa], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 N(A(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ui({ kind: "active" });
-		case "suspendedPendingReinit": return A(Do, (e) => ({
+		case "active": return di({ kind: "active" });
+		case "suspendedPendingReinit": return A(Oo, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ui({ kind: "removedFromGroup" });
-		default: return di();
+		case "removedFromGroup": return di({ kind: "removedFromGroup" });
+		default: return fi();
 	}
 });
-var ku = I([
+var Au = I([
 	V,
-	Ml,
-	Ps,
+	Nl,
+	Fs,
 	V,
-	as
+	os
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Au = j([
+]), ju = j([
 	H,
-	Nl,
-	Fs,
+	Pl,
+	Is,
 	H,
-	os
+	ss
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5844,12 +5864,12 @@ var ku = I([
 	senderDataSecret: r,
 	groupContext: i
 }));
-wi(ku), Ti(Au), wi(ku);
-function ju(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Un("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Un("Cannot send messages after being removed from group");
+Ti(Au), Ei(ju), Ti(Au);
+function Mu(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Wn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Wn("Cannot send messages after being removed from group");
 }
-var Mu = {
+var Nu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5858,59 +5878,59 @@ var Mu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Nu(e) {
+function Pu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Pu(e, t, n, r, i, a) {
+async function Fu(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new E("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new E("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new E("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new E("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== _s(J(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Ki(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(P(uo)(t.proposal.psk.preSharedKeyId), P(uo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== vs(J(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => qi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(P(fo)(t.proposal.psk.preSharedKeyId), P(fo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new E("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Nu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Pu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = bu(s.extensionData, 0);
+		let t = xu(s.extensionData, 0);
 		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Iu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
-		if (!e.add.every((e) => Iu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Lu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
+		if (!e.add.every((e) => Lu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
 	}
-	return await Fu(o, i);
+	return await Iu(o, i);
 }
-async function Fu(e, t) {
+async function Iu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Ou(e.extensionData, 0);
+		let n = ku(e.extensionData, 0);
 		if (n === void 0) return new D("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new E("Could not validate external credential");
 	}
 }
-function Iu(e, t) {
+function Lu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Lu(e, t, n, r, i, a) {
+async function Ru(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = J(i);
 		if (l?.nodeType === "leaf") {
-			if (!gs(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let e = Pn(l.leaf.hpkePublicKey);
+			if (!_s(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let e = Fn(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new E("hpke keys not unique");
 			o.add(e);
-			let i = Pn(l.leaf.signaturePublicKey);
+			let i = Fn(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new E("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Vu(l.leaf, t, !1, n, r, a.signature) : await Ru(l.leaf, _s(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Hu(l.leaf, t, !1, n, r, a.signature) : await zu(l.leaf, vs(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (gs(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let t = Pn(l.parent.hpkePublicKey);
+			if (_s(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let t = Fn(l.parent.hpkePublicKey);
 			if (o.has(t)) return new E("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Ts(X(n), Z(e.length));
+				let n = Y(t), r = Es(X(n), Z(e.length));
 				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new E("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(J(i)))) {
 					let r = e[n];
@@ -5925,81 +5945,81 @@ async function Lu(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new E("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await ac(e, a.hash)) return new Wn("Unable to verify parent hash");
-	if (!G(i, await tc(e, a.hash))) return new E("Unable to verify tree hash");
+	if (!await oc(e, a.hash)) return new Gn("Unable to verify parent hash");
+	if (!G(i, await nc(e, a.hash))) return new E("Unable to verify tree hash");
 }
-async function Ru(e, t, n, r, i) {
-	if (!await Ha(e, n.groupId, t, i)) return new Wn("Could not verify leaf node signature");
-	let a = await Bu(e, n, r);
+async function zu(e, t, n, r, i) {
+	if (!await Ua(e, n.groupId, t, i)) return new Gn("Could not verify leaf node signature");
+	let a = await Vu(e, n, r);
 	if (a !== void 0) return a;
 }
-function zu(e) {
+function Bu(e) {
 	if (e !== void 0) throw e;
 }
-async function Bu(e, t, n) {
+async function Vu(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new E("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = bu(r.extensionData, 0);
+		let t = xu(r.extensionData, 0);
 		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!Iu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
+		if (!Lu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
 	}
-	if (!Ki(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
+	if (!qi(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
 }
-async function Vu(e, t, n, r, i, a) {
-	if (!await Ua(e, a)) return new Wn("Could not verify leaf node signature");
+async function Hu(e, t, n, r, i, a) {
+	if (!await Wa(e, a)) return new Gn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new E("Current time not within Lifetime");
 	}
-	let o = await Bu(e, t, i);
+	let o = await Vu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Hu(e, t, n) {
+async function Uu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new E("LeafNode has credential that is not supported by member of the group");
-		let e = Pn(o.leaf.hpkePublicKey);
+		let e = Fn(o.leaf.hpkePublicKey);
 		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
-		let s = Pn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== _s(J(a))) return new E("signature keys not unique");
+		let s = Fn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== vs(J(a))) return new E("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Pn(o.parent.hpkePublicKey);
+		let e = Fn(o.parent.hpkePublicKey);
 		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Uu(e, t, n, r, i, a, o) {
+async function Wu(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new E("Invalid CipherSuite");
 	if (e.version !== t.version) return new E("Invalid mls version");
-	let s = await Hu(n, e.leafNode);
+	let s = await Uu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Vu(e.leafNode, t, r, i, a, o);
+	let c = await Hu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Ya(e, o)) return new Wn("Invalid keypackage signature");
+	if (!await Xa(e, o)) return new Gn("Invalid keypackage signature");
 	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new E("Cannot have identicial init and encryption keys");
 }
-function Wu(e, t, n) {
+function Gu(e, t, n) {
 	if (e.length !== 1) return new E("Reinit proposal needs to be commited by itself");
-	if (Zi[t.version] < Zi[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
+	if (Qi[t.version] < Qi[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Gu(e) {
+function Ku(e) {
 	if (e.external_init.length > 1) return new E("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new E("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new E("Invalid proposals");
 }
-function Ku(e, t) {
+function qu(e, t) {
 	if (t[X(Y(e.removed))] === void 0) return new E("Tried to remove empty leaf node");
 }
-async function qu(e, t, n, r, i, a) {
+async function Ju(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Pn(r.reference)];
+		let i = e.unappliedProposals[Fn(r.reference)];
 		if (i === void 0) throw new E("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
@@ -6009,10 +6029,10 @@ async function qu(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Mu), c = new Uint8Array(a.kdf.size);
+	}, Nu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		zu(Gu(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Vs(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await vu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Bu(Ku(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Hs(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await yu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6020,8 +6040,8 @@ async function qu(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await $u(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: _s(Ls(t))
+				externalInitSecret: await ed(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: vs(Rs(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6030,7 +6050,7 @@ async function qu(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return zu(Wu(o, t, e.groupContext)), {
+			return Bu(Gu(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6043,8 +6063,8 @@ async function qu(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		zu(await Pu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Nu(s.group_context_extensions), [l, u] = await ed(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await vu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Bu(await Fu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Pu(s.group_context_extensions), [l, u] = await td(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await yu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6060,14 +6080,14 @@ async function qu(e, t, n, r, i, a) {
 		};
 	}
 }
-function Ju(e, t) {
+function Yu(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Pn(n.pskId)];
+		if (n.psktype === "external") return t[Fn(n.pskId)];
 		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Yu(e, t, n, r, i, a, o) {
-	let s = await Jl(await Yl(e.confirmedTranscriptHash, a, o), {
+async function Xu(e, t, n, r, i, a, o) {
+	let s = await Yl(await Xl(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6079,13 +6099,13 @@ async function Yu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Xu(e, t, n, r, i, a, o, s = Du) {
-	return (await Zu(e, t, n, r, i, a, o, s))[0];
+async function Zu(e, t, n, r, i, a, o, s = Ou) {
+	return (await Qu(e, t, n, r, i, a, o, s))[0];
 }
-async function Zu(e, t, n, r, i, a, o, s = Du) {
-	let c = await Xa(t, i.hash), l = await su(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function Qu(e, t, n, r, i, a, o, s = Ou) {
+	let c = await Za(t, i.hash), l = await cu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new D("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await vu(l.psks, r, i, u), p = await au(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await yu(l.psks, r, i, u), p = await ou(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new D("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
@@ -6098,28 +6118,28 @@ async function Zu(e, t, n, r, i, a, o, s = Du) {
 			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new E("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new E("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new E("Ciphersuite mismatch");
-			if (!Gi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
+			if (!Ki(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
 		}
 	}
-	if (!Ki(p.groupContext.extensions, t.leafNode.capabilities)) throw new Un("client does not support every extension in the GroupContext");
-	let h = yl(p) ?? a;
-	if (h === void 0) throw new Un("No RatchetTree passed and no ratchet_tree extension");
+	if (!qi(p.groupContext.extensions, t.leafNode.capabilities)) throw new Wn("client does not support every extension in the GroupContext");
+	let h = bl(p) ?? a;
+	if (h === void 0) throw new Wn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[X(Y(p.signer))];
 	if (g === void 0) throw new E("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new E("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new E("Could not validate credential");
-	if (!await xl(p, g.leaf.signaturePublicKey, i.signature)) throw new Wn("Could not verify groupInfo signature");
+	if (!await Sl(p, g.leaf.signaturePublicKey, i.signature)) throw new Gn("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new E("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	zu(await Lu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = Ys(h, t.leafNode);
+	Bu(await Ru(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = Xs(h, t.leafNode);
 	if (ee === void 0) throw new E("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, ne = xc(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : du(await pu(await uu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Tl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Sl(p, l.joinerSecret, d, i)) throw new Wn("Could not verify confirmation tag");
-	let oe = await Il(Z(h.length), ae, i.kdf);
-	return Ln(ae), Ln(l.joinerSecret), [{
+	}, ne = Sc(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : fu(await mu(await du(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await El(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Cl(p, l.joinerSecret, d, i)) throw new Gn("Could not verify confirmation tag");
+	let oe = await Ll(Z(h.length), ae, i.kdf);
+	return Rn(ae), Rn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
 		privatePath: re,
@@ -6133,7 +6153,7 @@ async function Zu(e, t, n, r, i, a, o, s = Du) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function Qu(e, t, n, r, i, a = Du) {
+async function $u(e, t, n, r, i, a = Ou) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6144,14 +6164,14 @@ async function Qu(e, t, n, r, i, a = Du) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await tc(o, i.hash),
+		treeHash: await nc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	zu(await Fu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await El(u, i.kdf), f = await sl(d.confirmationKey, c, i.hash), p = await Il(1, await q(u, "encryption", i.kdf), i.kdf);
-	return Ln(u), {
+	Bu(await Iu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Dl(u, i.kdf), f = await cl(d.confirmationKey, c, i.hash), p = await Ll(1, await q(u, "encryption", i.kdf), i.kdf);
+	return Rn(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6165,50 +6185,50 @@ async function Qu(e, t, n, r, i, a = Du) {
 		clientConfig: a
 	};
 }
-async function $u(e, t, n) {
+async function ed(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function ed(e, t, n, r, i, a, o) {
+async function td(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new O("No sender index found for update proposal");
-		return zu(await Ru(a.update.leafNode, r, n, i, o)), zu(await Hu(e, a.update.leafNode, r)), Bs(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (zu(Ku(n.remove, e)), Vs(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		zu(await Uu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = zs(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [_s(d), s.add.keyPackage]]];
+		return Bu(await zu(a.update.leafNode, r, n, i, o)), Bu(await Uu(e, a.update.leafNode, r)), Vs(await t, a.update.leafNode, Y(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Bu(qu(n.remove, e)), Hs(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Bu(await Wu(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Bs(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [vs(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function td(e, t, n, r) {
-	let i = await ml(t, r);
+async function nd(e, t, n, r) {
+	let i = await hl(t, r);
 	return {
 		...e,
-		unappliedProposals: gu(i, e.unappliedProposals, n, Ic(t.content.sender))
+		unappliedProposals: _u(i, e.unappliedProposals, n, Lc(t.content.sender))
 	};
 }
-function nd(e) {
-	let t = yu(e.historicalReceiverData, e.groupContext.epoch, {
+function rd(e) {
+	let t = bu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? rd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? id(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function rd(e, t) {
+function id(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Pl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Fl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var id = I([
+var ad = I([
 	V,
-	gi,
-	Ec,
+	_i,
+	Dc,
 	V,
 	V,
 	V
@@ -6219,10 +6239,10 @@ var id = I([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), ad = j([
+]), od = j([
 	H,
-	_i,
-	Dc,
+	vi,
+	Oc,
 	H,
 	H,
 	H
@@ -6233,10 +6253,10 @@ var id = I([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), od = I([
+})), sd = I([
 	V,
-	gi,
-	Ec,
+	_i,
+	Dc,
 	V
 ], (e) => [
 	e.groupId,
@@ -6244,39 +6264,39 @@ var id = I([
 	e.contentType,
 	e.authenticatedData
 ]);
-function sd(e) {
+function cd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return ud(I([V, nl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return ud(I([Bo, nl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return ud(I([Cc, nl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return dd(I([V, rl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return dd(I([Vo, rl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return dd(I([wc, rl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function cd(e) {
-	return P(sd(e));
+function ld(e) {
+	return P(cd(e));
 }
-async function ld(e, t, n, r, i) {
-	let a = await Bc(i, e, r), o = await Vc(i, e, r);
-	return await i.hpke.encryptAead(a, o, P(Rc)(n), P(Lc)(t));
+async function ud(e, t, n, r, i) {
+	let a = await Vc(i, e, r), o = await Hc(i, e, r);
+	return await i.hpke.encryptAead(a, o, P(zc)(n), P(Rc)(t));
 }
-function ud(e, t) {
+function dd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Eu(r, t), (e, t) => {
+		return [r + Du(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function dd(e, t, n, r, i, a, o, s) {
+async function fd(e, t, n, r, i, a, o, s) {
 	if (r[X(Y(a))] === void 0) throw new O("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Vl(r, X(Y(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Hl(r, X(Y(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, P(od)(m), cd(o)(i)), g = await ld(e, {
+	}, h = await s.hpke.encryptAead(f, d, P(sd)(m), ld(o)(i)), g = await ud(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6299,15 +6319,15 @@ async function dd(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var fd = (e) => {
+var pd = (e) => {
 	switch (e.senderType) {
 		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return pi;
+		case "new_member_commit": return mi;
 	}
 };
-function pd(e) {
+function md(e) {
 	switch (e) {
 		case "member": return A(H, (t) => ({
 			senderType: e,
@@ -6315,27 +6335,27 @@ function pd(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ui({ senderType: e });
+		case "new_member_commit": return di({ senderType: e });
 	}
 }
-var md = I([
-	Zc,
-	nl,
-	fd
+var hd = I([
+	Qc,
+	rl,
+	pd
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), hd = N(Qc, (e) => j([il(e.contentType), pd(e.sender.senderType)], (t, n) => ({
+]), gd = N($c, (e) => j([al(e.contentType), md(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function gd(e, t, n) {
+function _d(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Xs(e, Y(n.sender.leafIndex));
+		case "member": return Zs(e, Y(n.sender.leafIndex));
 		case "external": {
-			let e = _d(t.extensions, n.sender.senderIndex);
+			let e = vd(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new E("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -6349,20 +6369,20 @@ function gd(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function _d(e, t) {
+function vd(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Ou(n.extensionData, 0);
+		let e = ku(n.extensionData, 0);
 		if (e === void 0) throw new D("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function vd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Un("Can't make an application message public");
+async function yd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Wn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await fl(e, {
-			contentTbs: Xc(n.content, "mls_public_message", t),
+		let i = await pl(e, {
+			contentTbs: Zc(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6378,13 +6398,13 @@ async function vd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function yd(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Un("Can't make an application message public");
-	if (r.senderType === "member" && !await pl(e, {
-		contentTbs: Xc(r.content, "mls_public_message", t),
+async function bd(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Wn("Can't make an application message public");
+	if (r.senderType === "member" && !await ml(e, {
+		contentTbs: Zc(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Wn("Could not verify membership");
-	if (!await al(a === void 0 ? gd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Wn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Gn("Could not verify membership");
+	if (!await ol(a === void 0 ? _d(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Gn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6392,12 +6412,12 @@ async function yd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function bd(e, t) {
-	let { state: n, pskIndex: r = Ju(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	ju(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = xd(n, o), f = await qu(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Un("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await hc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function xd(e, t) {
+	let { state: n, pskIndex: r = Yu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Mu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Sd(n, o), f = await Ju(n, d, Y(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Wn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await gc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6405,23 +6425,23 @@ async function bd(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = du(te === void 0 ? n.privatePath : fu(n.privatePath, await i.hpke.exportPrivateKey(te)), await pu(cu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await lu(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await ll(n.groupContext, u, {
+	}, ie = fu(te === void 0 ? n.privatePath : pu(n.privatePath, await i.hpke.exportPrivateKey(te)), await mu(lu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await uu(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await ul(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await Yu(re, u, ce, se, await tc(h, i.hash), n.confirmationTag, i.hash), ue = await Dl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await sl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Ed(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await Xu(re, u, ce, se, await nc(h, i.hash), n.confirmationTag, i.hash), ue = await Ol(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await cl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Dd(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), he = await Sd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), he = await Cd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = nd(n), ye = {
+	}, [_e, ve] = rd(n), ye = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Il(Z(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Ll(Z(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -6431,7 +6451,7 @@ async function bd(e, t) {
 		groupActiveState: ge,
 		clientConfig: n.clientConfig
 	};
-	return Ln(oe), Ln(ue.encryptionSecret), Ln(ue.joinerSecret), {
+	return Rn(oe), Rn(ue.encryptionSecret), Rn(ue.joinerSecret), {
 		newState: ye,
 		welcome: he,
 		commit: fe,
@@ -6442,54 +6462,54 @@ async function bd(e, t) {
 		]
 	};
 }
-function xd(e, t) {
+function Sd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Fn(e)
+		reference: In(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Sd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await iu(e ? await Td(t, n, r, i, l, a) : await wd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Cd(i, e, r, c, a, t, u, o, s))) : [];
+async function Cd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await au(e ? await Ed(t, n, r, i, l, a) : await Td(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => wd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Cd(e, t, n, r, i, a, o, s, c) {
-	let l = xc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await ou(await i.hpke.importPublicKey(a.initKey), o, {
+async function wd(e, t, n, r, i, a, o, s, c) {
+	let l = Sc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await su(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Xa(a, i.hash),
+		newMember: await Za(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function wd(e, t, n, r, i) {
-	return bl({
+async function Td(e, t, n, r, i) {
+	return xl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Td(e, t, n, r, i, a) {
-	let o = P(Ps)(r);
-	return await wd(e, t, n, [...i, {
+async function Ed(e, t, n, r, i, a) {
+	let o = P(Fs)(r);
+	return await Td(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Ed(e, t, n, r, i, a) {
+async function Dd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6499,13 +6519,13 @@ async function Ed(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await vd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await yd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await dd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await fd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6520,67 +6540,67 @@ async function Ed(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Dd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Sc(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of Od(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Od(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Cc(e, Y(t.leafIndex), n, i);
+	for (let [e, n] of kd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await is(i, "UpdatePathNode", P(as)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await as(i, "UpdatePathNode", P(os)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new O("No overlap between provided private keys and update path");
 }
-function Od(e, t) {
+function kd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var kd = I([kc, md], (e) => [e.wireformat, e.publicMessage]), Ad = I([kc, eu], (e) => [e.wireformat, e.welcome]), jd = I([kc, id], (e) => [e.wireformat, e.privateMessage]), Md = I([kc, _l], (e) => [e.wireformat, e.groupInfo]), Nd = I([kc, Ka], (e) => [e.wireformat, e.keyPackage]), Pd = (e) => {
+var Ad = I([Ac, hd], (e) => [e.wireformat, e.publicMessage]), jd = I([Ac, tu], (e) => [e.wireformat, e.welcome]), Md = I([Ac, ad], (e) => [e.wireformat, e.privateMessage]), Nd = I([Ac, vl], (e) => [e.wireformat, e.groupInfo]), Pd = I([Ac, qa], (e) => [e.wireformat, e.keyPackage]), Fd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return kd(e);
-		case "mls_welcome": return Ad(e);
-		case "mls_private_message": return jd(e);
-		case "mls_group_info": return Md(e);
-		case "mls_key_package": return Nd(e);
+		case "mls_public_message": return Ad(e);
+		case "mls_welcome": return jd(e);
+		case "mls_private_message": return Md(e);
+		case "mls_group_info": return Nd(e);
+		case "mls_key_package": return Pd(e);
 	}
-}, Fd = N(Ac, (e) => {
+}, Id = N(jc, (e) => {
 	switch (e) {
-		case "mls_public_message": return A(hd, (t) => ({
+		case "mls_public_message": return A(gd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return A(tu, (t) => ({
+		case "mls_welcome": return A(nu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return A(ad, (t) => ({
+		case "mls_private_message": return A(od, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return A(vl, (t) => ({
+		case "mls_group_info": return A(yl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return A(qa, (t) => ({
+		case "mls_key_package": return A(Ja, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Id = P(I([Qi, Pd], (e) => [e.version, e])), Ld = j([$i, Fd], (e, t) => ({
+}), Ld = P(I([$i, Fd], (e) => [e.version, e])), Rd = j([ea, Id], (e, t) => ({
 	...t,
 	version: e
-})), Rd = () => "accept";
+})), zd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function zd(e, t, n, r, i = Rd) {
+async function Bd(e, t, n, r, i = zd) {
 	if (t.content.epoch < e.groupContext.epoch) throw new E("Cannot process message, epoch too old");
-	let a = await yd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await bd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Ic(a.content.sender)
+				senderLeafIndex: Lc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6588,16 +6608,16 @@ async function zd(e, t, n, r, i = Rd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await td(e, a, a.content.proposal, r.hash),
+			newState: await nd(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Bd(e, a, "mls_public_message", n, i, r);
+	return Vd(e, a, "mls_public_message", n, i, r);
 }
-async function Bd(e, t, n, r, i, a) {
+async function Vd(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new E("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await qu(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Ju(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6610,7 +6630,7 @@ async function Bd(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new E("Cannot verify commit leaf node because no commiter leaf index found");
-		zu(await Ru(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), zu(await Hu(s.tree, t.content.commit.path.leafNode, n));
+		Bu(await zu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Bu(await Uu(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new E("Update path is required");
 	if (s.selfRemoved) return {
@@ -6626,15 +6646,15 @@ async function Bd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Vd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Is(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await tc(f, a.hash);
+	} : e.groupContext, [u, d, f] = await Hd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ls(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await nc(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new E("Received content as commit, but not auth");
-	let m = await Yu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Dl(h, d, m, s.pskSecret, a.kdf);
-	if (!await cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Wn("Could not verify confirmation tag");
-	let ee = await Il(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await Xu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ol(h, d, m, s.pskSecret, a.kdf);
+	if (!await ll(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Gn("Could not verify confirmation tag");
+	let ee = await Ll(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = nd(e);
-	Ln(d), Ln(g.joinerSecret), Ln(g.encryptionSecret);
+	}, [re, ie] = rd(e);
+	Rn(d), Rn(g.joinerSecret), Rn(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
 		newState: {
@@ -6653,16 +6673,16 @@ async function Bd(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function Vd(e, t, n, r, i, a, o, s) {
+async function Hd(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await bc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Hd(s, i, Y(t.leafIndex), {
+		let s = await xc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Ud(s, i, Y(t.leafIndex), {
 			...a,
-			treeHash: await tc(s, r.hash),
+			treeHash: await nc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6672,9 +6692,9 @@ async function Vd(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = zs(n, e.leafNode), c = _s(s), l = await bc(t, c, e, r.hash, !0), [u, d] = await Hd(l, i, c, {
+		let [t, s] = Bs(n, e.leafNode), c = vs(s), l = await xc(t, c, e, r.hash, !0), [u, d] = await Ud(l, i, c, {
 			...a,
-			treeHash: await tc(l, r.hash),
+			treeHash: await nc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6684,26 +6704,26 @@ async function Vd(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Hd(e, t, n, r, i, a, o) {
-	let s = await Dd(e, t.privatePath, n, r, i, a, o), c = await uu(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = du(t.privatePath, await pu(c, t.privatePath.leafIndex, o)), u = c[bs(Z(e.length))];
+async function Ud(e, t, n, r, i, a, o) {
+	let s = await Od(e, t.privatePath, n, r, i, a, o), c = await du(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = fu(t.privatePath, await mu(c, t.privatePath.leafIndex, o)), u = c[xs(Z(e.length))];
 	if (u === void 0) throw new O("Could not find secret for root");
 	return [l, await q(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Ud = (e) => new Uint8Array(Id(e));
-function Wd(e, t) {
-	let [n, r] = Ld(e, 0) ?? [];
+var Wd = (e) => new Uint8Array(Ld(e));
+function Gd(e, t) {
+	let [n, r] = Rd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Gd({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function Kd({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var Kd = class e {
+var qd = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6718,14 +6738,14 @@ var Kd = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Gd(e.leaf)
+			...Kd(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ze((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [Be((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await wl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Tl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6733,8 +6753,8 @@ var Kd = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Wd(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await bd({
+			add: { keyPackage: Gd(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await xd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6743,8 +6763,8 @@ var Kd = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Ud(i),
-			welcome: a ? Ud({
+			commit: Wd(i),
+			welcome: a ? Wd({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6753,101 +6773,101 @@ var Kd = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = Wd(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = Gd(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(r.epoch) !== this.epoch || !Le(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(r.epoch) !== this.epoch || !Re(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await zd(this.state, n, _u, this.suite);
+		let { newState: i } = await Bd(this.state, n, vu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
-		if (!s || !c || !Le(s.credential, c.credential) || !Le(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
+		if (!s || !c || !Re(s.credential, c.credential) || !Re(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
 		return o;
 	}
 	erase() {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function qd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Ya(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Jd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Xa(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Gd(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Kd(e.leafNode);
 }
-async function Jd(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Za({
+async function Yd(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await Qa({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Jn],
+		ciphersuites: [Yn],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, _a, [], t, e);
+	}, va, [], t, e);
 	return {
-		keyPackage: Ud({
+		keyPackage: Wd({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new Kd(await Qu(t, r, i, [], e), e),
-		join: async (t) => new Kd(await Xu(Wd(t, "mls_welcome").welcome, r, i, _u, e), e),
-		renew: () => Jd(e, t, n)
+		createGroup: async (t) => new qd(await $u(t, r, i, [], e), e),
+		join: async (t) => new qd(await Zu(Gd(t, "mls_welcome").welcome, r, i, vu, e), e),
+		renew: () => Yd(e, t, n)
 	};
 }
-async function Yd() {
-	let e = await $n();
+async function Xd() {
+	let e = await er();
 	return {
-		newApplicant: async (t) => Jd(e, await e.signature.keygen(), t),
-		inspect: async (t) => qd(Wd(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Yd(e, await e.signature.keygen(), t),
+		inspect: async (t) => Jd(Gd(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Xd;
-function Zd() {
-	return Xd ??= Qd().catch((e) => (_("e2ee unsupported", String(e)), Xd = void 0, null)), Xd;
+var Zd;
+function Qd() {
+	return Zd ??= $d().catch((e) => (_("e2ee unsupported", String(e)), Zd = void 0, null)), Zd;
 }
-async function Qd() {
+async function $d() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Yd();
+		let e = await Xd();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), ai()]);
+	})(), oi()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: ii
+		createFrames: ai
 	};
 }
 // src/signaling.ts
-var $d = /* @__PURE__ */ new Map([
-	[Fr.takenOver, "replaced"],
-	[Fr.violation, "refused"],
-	[Fr.removed, "removed"],
-	[Fr.expired, "expired"],
-	[Fr.goingAway, "expired"]
-]), ef = 6e3, tf = [1500, 3500], nf = 3e3, rf = 2e3, af = 2e3, of = 1e3, sf = [0, 100], cf = 64, lf = [
+var ef = /* @__PURE__ */ new Map([
+	[Ir.takenOver, "replaced"],
+	[Ir.violation, "refused"],
+	[Ir.removed, "removed"],
+	[Ir.expired, "expired"],
+	[Ir.goingAway, "expired"]
+]), tf = 6e3, nf = [1500, 3500], rf = 3e3, af = 2e3, of = 2e3, sf = 1e3, cf = [0, 100], lf = 64, uf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], uf = /* @__PURE__ */ new Set([
+], df = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), df = [1012, Fr.moved];
-function ff(e, t) {
-	let n = lf[Math.min(e, lf.length - 1)] ?? 0;
+]), ff = [1012, Ir.moved];
+function pf(e, t) {
+	let n = uf[Math.min(e, uf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function pf(e, t) {
-	let n = sf[e];
-	return n === void 0 ? ff(e - sf.length, t) : Math.round(n * (.5 + t()));
+function mf(e, t) {
+	let n = cf[e];
+	return n === void 0 ? pf(e - cf.length, t) : Math.round(n * (.5 + t()));
 }
-function mf(e) {
-	return e.retryAfterMs > 0 || uf.has(e.code);
+function hf(e) {
+	return e.retryAfterMs > 0 || df.has(e.code);
 }
-var hf = class {
+var gf = class {
 	url;
 	handler;
 	random;
@@ -6896,7 +6916,7 @@ var hf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", df.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", ff.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -6906,7 +6926,7 @@ var hf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= cf) {
+			if (this.pending.size >= lf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6922,7 +6942,7 @@ var hf = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(nf);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(rf);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -6949,7 +6969,7 @@ var hf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Nr);
+			t = new WebSocket(this.url, Pr);
 		} catch {
 			e.failed(0);
 			return;
@@ -6962,8 +6982,8 @@ var hf = class {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && tf[this.timeouts] || ef), t.onopen = () => {
-			r(ef), e.opened(t);
+		r(this.state === "resuming" && nf[this.timeouts] || tf), t.onopen = () => {
+			r(tf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -6983,14 +7003,14 @@ var hf = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = $d.get(e);
+		let t = ef.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > of && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > sf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, pf(this.attempt++, this.random));
+		let n = Math.max(e, mf(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7007,7 +7027,7 @@ var hf = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), mf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), hf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7019,7 +7039,7 @@ var hf = class {
 				}));
 			},
 			failed: (e) => {
-				let t = $d.get(e);
+				let t = ef.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7058,8 +7078,8 @@ var hf = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(af), this.watchRequests();
-		}, rf));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(of), this.watchRequests();
+		}, af));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7085,7 +7105,7 @@ var hf = class {
 		};
 		i();
 	}
-}, gf = 1e4, _f = 4e3, vf = 100, yf = class {
+}, _f = 1e4, vf = 4e3, yf = 100, bf = class {
 	url;
 	name;
 	hooks;
@@ -7123,7 +7143,7 @@ var hf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Nr);
+		let t = new WebSocket(this.url, Pr);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7133,7 +7153,7 @@ var hf = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), _f), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), vf), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7142,17 +7162,17 @@ var hf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, gf);
+		}, _f);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!mf(e) || this.tries >= vf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, pf(this.tries++, Math.random)));
+			if (!hf(e) || this.tries >= yf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, mf(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7163,21 +7183,21 @@ var hf = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, bf = {
+}, xf = {
 	width: 1280,
 	height: 720
-}, xf = [
+}, Sf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Sf(e) {
+function Cf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Cf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : bf, o = Math.min(t, xf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function wf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : xf, o = Math.min(t, Sf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Sf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Cf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7187,7 +7207,7 @@ function Cf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var wf = 1e3, Tf = class {
+var Tf = 1e3, Ef = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7216,7 +7236,7 @@ var wf = 1e3, Tf = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, wf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Tf));
 		}
 	}
 	update(e) {
@@ -7224,7 +7244,7 @@ var wf = 1e3, Tf = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Ef = class {
+}, Df = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7241,8 +7261,8 @@ var wf = 1e3, Tf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && ri
-		}), this.serverAddress = new Tf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && ii
+		}), this.serverAddress = new Ef(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -7303,7 +7323,7 @@ var wf = 1e3, Tf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Cf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = wf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7320,7 +7340,7 @@ var wf = 1e3, Tf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Df = 12e3, Of = 5e3, kf = 6, Af = class {
+}, Of = 12e3, kf = 5e3, Af = 6, jf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7334,7 +7354,7 @@ var wf = 1e3, Tf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Df);
+				this.wasConnected || this.later(Of);
 				break;
 			case "connected":
 			case "completed":
@@ -7358,25 +7378,25 @@ var wf = 1e3, Tf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Of);
+			this.asking = !1, this.connected || this.later(kf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > kf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Af ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, jf = {
+}, Mf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Mf = 200, Nf = 1e3, Pf = 16;
-function Ff(e, t) {
+}, Nf = 200, Pf = 1e3, Ff = 16;
+function If(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? jf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Mf);
 	return n;
 }
-var If = class {
+var Lf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7392,7 +7412,7 @@ var If = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Mf - performance.now() : Mf);
+		this.schedule(n ? this.sentAt + Nf - performance.now() : Nf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7400,7 +7420,7 @@ var If = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Lf(t, n), i = this.told.get(t);
+			let r = Rf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7412,8 +7432,8 @@ var If = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Pr.tracksPerRequest) {
-			let n = e.slice(t, t + Pr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Fr.tracksPerRequest) {
+			let n = e.slice(t, t + Fr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -7421,12 +7441,12 @@ var If = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Nf);
+			this.schedule(t.retryAfterMs || Pf);
 		}
 	}
 };
-function Lf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Pf) * Pf, Pr.viewPixels), a = {
+function Rf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Ff) * Ff, Fr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7434,7 +7454,7 @@ function Lf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Rf = {
+var zf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7444,7 +7464,7 @@ var Rf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, zf = 1, Bf = 4e3, Vf = 3e5, Hf = 3, Uf = /* @__PURE__ */ new Set([
+}, Bf = 1, Vf = 4e3, Hf = 3e5, Uf = 3, Wf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7454,14 +7474,15 @@ var Rf = {
 	"unsupported_codec",
 	"room_locked",
 	"turned_away",
+	"meeting_ended",
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Wf = 6, Gf = 1500, Kf = 500, qf = (e) => new Promise((t) => setTimeout(t, e)), Jf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Yf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Gf = 6, Kf = 1500, qf = 500, Jf = (e) => new Promise((t) => setTimeout(t, e)), Yf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Xf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Xf = class {
+].includes(e), Zf = class {
 	store;
 	publishing;
 	sinks;
@@ -7501,8 +7522,8 @@ var Rf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Jf(s) && o++ < Wf) await qf(Math.max(s.retryAfterMs, pf(o, Math.random)));
-				else if (e && Yf(s)) await this.countDown(s.retryAfterMs);
+				else if (Yf(s) && o++ < Gf) await Jf(Math.max(s.retryAfterMs, mf(o, Math.random)));
+				else if (e && Xf(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7513,14 +7534,14 @@ var Rf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await qf(e % 1e3 || 1e3);
+		}), await Jf(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new yf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new bf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7538,10 +7559,10 @@ var Rf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Zd()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Qd()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new hf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new gf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7553,13 +7574,16 @@ var Rf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: zf }
+			...c && { e2ee: Bf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
 	}
 	leave() {
 		this.stay++, this.inVain = 0, this.signaling?.leave(), this.tearDown();
+	}
+	async end() {
+		await this.need().request("end", {});
 	}
 	async ask(e, t) {
 		let n = this.need();
@@ -7573,10 +7597,10 @@ var Rf = {
 		let n = 0;
 		do
 			await this.need().request("admit", {
-				knocks: e.slice(n, n + Pr.tracksPerRequest),
+				knocks: e.slice(n, n + Fr.tracksPerRequest),
 				refuse: t
 			});
-		while ((n += Pr.tracksPerRequest) < e.length);
+		while ((n += Fr.tracksPerRequest) < e.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7656,11 +7680,11 @@ var Rf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new If((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Af({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Lf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new jf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Hf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Uf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7670,13 +7694,13 @@ var Rf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Ef(t.iceServers, {
+		let c = new Df(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(Kf),
+			serverMoved: () => e.probe(qf),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7700,7 +7724,7 @@ var Rf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Zr(t, this.store, n, {
+		return new Qr(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7749,7 +7773,7 @@ var Rf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Bf);
+				}), Vf);
 				return;
 			}
 			case "moved":
@@ -7765,7 +7789,7 @@ var Rf = {
 				!e.recording.active && (t.recording.active || e.recording.ended === "failed") && this.hooks.recordingOver(e.recording.ended ?? "");
 				return;
 			case "removed":
-				this.over(e.reason === "room_closed" ? "ended" : "removed");
+				this.over(e.reason === "room_closed" || e.reason === "ended" ? "ended" : "removed");
 				return;
 			case "closing":
 				this.store.dispatch({
@@ -7805,7 +7829,7 @@ var Rf = {
 		}
 	}
 	show() {
-		this.views?.show(Ff(this.store.get(), this.sizes));
+		this.views?.show(If(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7814,8 +7838,8 @@ var Rf = {
 			let t = new Set(me(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Pr.tracksPerRequest) {
-				let r = n.slice(t, t + Pr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Fr.tracksPerRequest) {
+				let r = n.slice(t, t + Fr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -7841,7 +7865,7 @@ var Rf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), Gf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), Kf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -7869,8 +7893,8 @@ var Rf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Vf;
-		await qf(e);
+		let i = Date.now() + Hf;
+		await Jf(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -7880,8 +7904,8 @@ var Rf = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (Uf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				Yf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await qf(Math.max(o.retryAfterMs, ff(e, Math.random)));
+				if (Wf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				Xf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Jf(Math.max(o.retryAfterMs, pf(e, Math.random)));
 			}
 		}
 	}
@@ -7901,12 +7925,12 @@ var Rf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Zf = {
+}, Qf = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function Qf(e, t) {
-	for (let n of (t && Zf[e]) ?? []) {
+async function $f(e, t) {
+	for (let n of (t && Qf[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7927,7 +7951,7 @@ async function Qf(e, t) {
 	return "";
 }
 // src/store.ts
-function $f(e, t) {
+function ep(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7949,7 +7973,7 @@ function $f(e, t) {
 	};
 }
 // src/ui/picture.ts
-var ep = class {
+var tp = class {
 	video;
 	live;
 	shown = "";
@@ -7958,17 +7982,17 @@ var ep = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), tp(this.video, null), !n)) return;
-		tp(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), np(this.video, null), !n)) return;
+		np(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function tp(e, t) {
+function np(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var np = class {
+var rp = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8046,7 +8070,7 @@ var np = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = rp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ip(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8059,7 +8083,7 @@ var np = class {
 		this.changed(e);
 	}
 };
-function rp({ video: e, width: t, height: n }) {
+function ip({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8070,73 +8094,73 @@ function rp({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var ip = !1, ap = null, op = !1;
-function sp(e) {
-	ip !== e && (ip = e, cp());
+var ap = !1, op = null, sp = !1;
+function cp(e) {
+	ap !== e && (ap = e, lp());
 }
-async function cp() {
-	op || (ip ? ap || document.hidden || !("wakeLock" in navigator) || (op = !0, ap = await navigator.wakeLock.request("screen").catch(() => null), op = !1, ap?.addEventListener("release", () => {
-		ap = null;
-	}), ip || await cp()) : (await ap?.release().catch(() => void 0), ap = null));
+async function lp() {
+	sp || (ap ? op || document.hidden || !("wakeLock" in navigator) || (sp = !0, op = await navigator.wakeLock.request("screen").catch(() => null), sp = !1, op?.addEventListener("release", () => {
+		op = null;
+	}), ap || await lp()) : (await op?.release().catch(() => void 0), op = null));
 }
-document.addEventListener("visibilitychange", () => void cp());
+document.addEventListener("visibilitychange", () => void lp());
 // node_modules/@noble/hashes/utils.js
-function lp(e) {
+function up(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function up(e, t = "") {
+function dp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function dp(e, t, n = "") {
-	let r = lp(e), i = e?.length, a = t !== void 0;
+function fp(e, t, n = "") {
+	let r = up(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function fp(e) {
+function pp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	up(e.outputLen), up(e.blockLen);
+	dp(e.outputLen), dp(e.blockLen);
 }
-function pp(e, t = !0) {
+function mp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function mp(e, t) {
-	dp(e, void 0, "digestInto() output");
+function hp(e, t) {
+	fp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function hp(e) {
+function gp(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function gp(...e) {
+function _p(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function _p(e) {
+function vp(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function vp(e, t) {
+function yp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var yp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function bp(e) {
+var bp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function xp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function xp(e) {
-	for (let t = 0; t < e.length; t++) e[t] = bp(e[t]);
+function Sp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = xp(e[t]);
 	return e;
 }
-var Sp = yp ? (e) => e : xp;
-function Cp(e, t = {}) {
+var Cp = bp ? (e) => e : Sp;
+function wp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var wp = (e) => ({ oid: Uint8Array.from([
+var Tp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8148,7 +8172,7 @@ var wp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Tp = class {
+]) }), Ep = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8156,20 +8180,20 @@ var wp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (fp(e), dp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (pp(e), fp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), gp(r);
+		this.oHash.update(r), _p(r);
 	}
 	update(e) {
-		return pp(this), this.iHash.update(e), this;
+		return mp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		pp(this), dp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		mp(this), fp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8186,31 +8210,31 @@ var wp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Ep = (e, t, n) => new Tp(e, t).update(n).digest();
-Ep.create = (e, t) => new Tp(e, t);
+}, Dp = (e, t, n) => new Ep(e, t).update(n).digest();
+Dp.create = (e, t) => new Ep(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Dp(e, t, n) {
-	return fp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Ep(e, n, t);
+function Op(e, t, n) {
+	return pp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Dp(e, n, t);
 }
-var Op = /* @__PURE__ */ Uint8Array.of(0), kp = /* @__PURE__ */ Uint8Array.of();
-function Ap(e, t, n, r = 32) {
-	fp(e), up(r, "length");
+var kp = /* @__PURE__ */ Uint8Array.of(0), Ap = /* @__PURE__ */ Uint8Array.of();
+function jp(e, t, n, r = 32) {
+	pp(e), dp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = kp : dp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Ep.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Op[0] = e + 1, c.update(e === 0 ? kp : l).update(n).update(Op).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), gp(l, Op), o.slice(0, r);
+	n === void 0 ? n = Ap : fp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Dp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) kp[0] = e + 1, c.update(e === 0 ? Ap : l).update(n).update(kp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), _p(l, kp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function jp(e, t, n) {
+function Mp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Mp(e, t, n) {
+function Np(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Np = class {
+var Pp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8222,27 +8246,27 @@ var Np = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = _p(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = vp(this.buffer);
 	}
 	update(e) {
-		pp(this), dp(e);
+		mp(this), fp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = _p(e);
+				let t = vp(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		pp(this), mp(e, this), this.finished = !0;
+		mp(this), hp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, gp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, _p(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = _p(e), s = this.outputLen;
+		let o = vp(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8262,7 +8286,7 @@ var Np = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Pp = /* @__PURE__ */ Uint32Array.from([
+}, Fp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8271,25 +8295,25 @@ var Np = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Fp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Ip = /* @__PURE__ */ BigInt(32);
-function Lp(e, t = !1) {
+]), Ip = /* @__PURE__ */ BigInt(2 ** 32 - 1), Lp = /* @__PURE__ */ BigInt(32);
+function Rp(e, t = !1) {
 	return t ? {
-		h: Number(e & Fp),
-		l: Number(e >> Ip & Fp)
+		h: Number(e & Ip),
+		l: Number(e >> Lp & Ip)
 	} : {
-		h: Number(e >> Ip & Fp) | 0,
-		l: Number(e & Fp) | 0
+		h: Number(e >> Lp & Ip) | 0,
+		l: Number(e & Ip) | 0
 	};
 }
-function Rp(e, t = !1) {
+function zp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Lp(e[a], t);
+		let { h: n, l: o } = Rp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var zp = (e, t, n) => e << n | t >>> 32 - n, Bp = (e, t, n) => t << n | e >>> 32 - n, Vp = (e, t, n) => t << n - 32 | e >>> 64 - n, Hp = (e, t, n) => e << n - 32 | t >>> 64 - n, Up = /* @__PURE__ */ Uint32Array.from([
+var Bp = (e, t, n) => e << n | t >>> 32 - n, Vp = (e, t, n) => t << n | e >>> 32 - n, Hp = (e, t, n) => t << n - 32 | e >>> 64 - n, Up = (e, t, n) => e << n - 32 | t >>> 64 - n, Wp = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8354,7 +8378,7 @@ var zp = (e, t, n) => e << n | t >>> 32 - n, Bp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), Wp = /* @__PURE__ */ new Uint32Array(64), Gp = class extends Np {
+]), Gp = /* @__PURE__ */ new Uint32Array(64), Kp = class extends Pp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8375,37 +8399,37 @@ var zp = (e, t, n) => e << n | t >>> 32 - n, Bp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Wp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Gp[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Wp[e - 15], n = Wp[e - 2], r = vp(t, 7) ^ vp(t, 18) ^ t >>> 3, i = vp(n, 17) ^ vp(n, 19) ^ n >>> 10;
-			Wp[e] = i + Wp[e - 7] + r + Wp[e - 16] | 0;
+			let t = Gp[e - 15], n = Gp[e - 2], r = yp(t, 7) ^ yp(t, 18) ^ t >>> 3, i = yp(n, 17) ^ yp(n, 19) ^ n >>> 10;
+			Gp[e] = i + Gp[e - 7] + r + Gp[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = vp(o, 6) ^ vp(o, 11) ^ vp(o, 25), u = l + t + jp(o, s, c) + Up[e] + Wp[e] | 0, d = (vp(n, 2) ^ vp(n, 13) ^ vp(n, 22)) + Mp(n, r, i) | 0;
+			let t = yp(o, 6) ^ yp(o, 11) ^ yp(o, 25), u = l + t + Mp(o, s, c) + Wp[e] + Gp[e] | 0, d = (yp(n, 2) ^ yp(n, 13) ^ yp(n, 22)) + Np(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		gp(Wp);
+		_p(Gp);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), gp(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), _p(this.buffer);
 	}
-}, Kp = class extends Gp {
-	A = Pp[0] | 0;
-	B = Pp[1] | 0;
-	C = Pp[2] | 0;
-	D = Pp[3] | 0;
-	E = Pp[4] | 0;
-	F = Pp[5] | 0;
-	G = Pp[6] | 0;
-	H = Pp[7] | 0;
+}, qp = class extends Kp {
+	A = Fp[0] | 0;
+	B = Fp[1] | 0;
+	C = Fp[2] | 0;
+	D = Fp[3] | 0;
+	E = Fp[4] | 0;
+	F = Fp[5] | 0;
+	G = Fp[6] | 0;
+	H = Fp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, qp = /* @__PURE__ */ Cp(() => new Kp(), /* @__PURE__ */ wp(1)), { subtle: Jp } = crypto, Q = {
+}, Jp = /* @__PURE__ */ wp(() => new qp(), /* @__PURE__ */ Tp(1)), { subtle: Yp } = crypto, Q = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8423,7 +8447,7 @@ var zp = (e, t, n) => e << n | t >>> 32 - n, Bp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function Yp(e) {
+function Xp(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -8442,43 +8466,43 @@ function Yp(e) {
 	return t;
 }
 function $(e, t) {
-	return Yp(Xp(e, t));
+	return Xp(Zp(e, t));
 }
-function Xp(e, t) {
+function Zp(e, t) {
 	if (e?.tag !== t) throw S();
 	return e.content;
 }
-function Zp(e) {
+function Qp(e) {
 	let t = [], n = 0;
-	for (let r of Xp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Zp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Qp = (e) => String.fromCharCode(...e);
-function $p(e) {
-	let t = Qp(Xp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var $p = (e) => String.fromCharCode(...e);
+function em(e) {
+	let t = $p(Zp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw S();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-var em = {
+var tm = {
 	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
 	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
 	"1.3.101.112": "Ed25519",
 	"1.2.840.113549.1.1.11": "RSA SHA-256"
-}, tm = {
+}, nm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384"
 };
-function nm(e) {
-	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Zp(t), i = r === "1.2.840.10045.2.1" ? tm[Zp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
+function rm(e) {
+	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Qp(t), i = r === "1.2.840.10045.2.1" ? nm[Qp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
 	if (!e || !i) throw S();
 	return {
 		spki: e.whole,
 		kind: i
 	};
 }
-function rm(e, t) {
-	return $(e, Q.sequence).flatMap((e) => Yp(e.content).flatMap((n) => {
+function im(e, t) {
+	return $(e, Q.sequence).flatMap((e) => Xp(e.content).flatMap((n) => {
 		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
 			Q.email,
 			Q.dns,
@@ -8489,16 +8513,16 @@ function rm(e, t) {
 		return a ? [{
 			permitted: e.tag === Q.permitted,
 			kind: r.tag,
-			base: Qp(r.content).toLowerCase()
+			base: $p(r.content).toLowerCase()
 		}] : [];
 	}));
 }
-function im(e, { names: t, others: n }) {
+function am(e, { names: t, others: n }) {
 	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
 	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
 }
-function am(e) {
-	let t = Yp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
+function om(e) {
+	let t = Xp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
 	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw S();
 	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
 		names: [],
@@ -8509,26 +8533,26 @@ function am(e) {
 		server: !0
 	}, h = u.find((e) => e.tag === Q.extensions);
 	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
-		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Yp(Xp(t[n ? 2 : 1], Q.octets));
-		switch (Zp(t[0])) {
+		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Xp(Zp(t[n ? 2 : 1], Q.octets));
+		switch (Qp(t[0])) {
 			case "2.5.29.17": {
 				let e = $(r, Q.sequence);
-				m.names = e.filter((e) => e.tag === Q.dns).map((e) => Qp(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
+				m.names = e.filter((e) => e.tag === Q.dns).map((e) => $p(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
 				break;
 			}
 			case "2.5.29.19": {
 				let [e, t] = $(r, Q.sequence);
-				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Xp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
+				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Zp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
 				break;
 			}
 			case "2.5.29.37":
-				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Zp(e)));
+				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Qp(e)));
 				break;
 			case "2.5.29.15":
-				p = !!((Xp(r, Q.bits)[1] ?? 0) & 4);
+				p = !!((Zp(r, Q.bits)[1] ?? 0) & 4);
 				break;
 			case "2.5.29.30":
-				m.limits = rm(r, n);
+				m.limits = im(r, n);
 				break;
 			default: if (n) throw S();
 		}
@@ -8538,94 +8562,94 @@ function am(e) {
 		der: e,
 		...m,
 		authority: m.authority && p,
-		from: $p(d),
-		until: $p(f),
-		publicKey: nm(l),
+		from: em(d),
+		until: em(f),
+		publicKey: rm(l),
 		issuer: o.whole,
 		subject: c.whole,
 		signed: n.whole,
-		scheme: em[Zp($(r, Q.sequence)[0])] ?? null,
-		signature: Xp(i, Q.bits).slice(1)
+		scheme: tm[Qp($(r, Q.sequence)[0])] ?? null,
+		signature: Zp(i, Q.bits).slice(1)
 	};
 }
-function om(e, t) {
+function sm(e, t) {
 	let n = new Uint8Array(2 * t);
-	return $(Yp(e)[0], Q.sequence).forEach((e, r) => {
-		let i = Xp(e, Q.integer), a = i.slice(+(i[0] === 0));
+	return $(Xp(e)[0], Q.sequence).forEach((e, r) => {
+		let i = Zp(e, Q.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw S();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function sm(e, t, n, r) {
+async function cm(e, t, n, r) {
 	let [i = "", a = ""] = t.split(" ");
 	if (i === "ECDSA") {
 		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
-		let t = await Jp.importKey("spki", e.spki, {
+		let t = await Yp.importKey("spki", e.spki, {
 			name: i,
 			namedCurve: e.kind
 		}, !1, ["verify"]);
-		return Jp.verify({
+		return Yp.verify({
 			name: i,
 			hash: a
-		}, t, om(r, e.kind === "P-256" ? 32 : 48), n);
+		}, t, sm(r, e.kind === "P-256" ? 32 : 48), n);
 	}
-	if (i === "Ed25519") return e.kind === i && Jp.verify(i, await Jp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
+	if (i === "Ed25519") return e.kind === i && Yp.verify(i, await Yp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
 	if (e.kind !== "RSA") return !1;
-	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Jp.importKey("spki", e.spki, {
+	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Yp.importKey("spki", e.spki, {
 		name: o,
 		hash: a
 	}, !1, ["verify"]);
-	return Jp.verify({
+	return Yp.verify({
 		name: o,
 		saltLength: 32
 	}, s, r, n);
 }
-var cm = {
+var lm = {
 	"P-256": "ECDSA SHA-256",
 	"P-384": "ECDSA SHA-384",
 	Ed25519: "Ed25519",
 	RSA: "RSA-PSS SHA-256"
 };
-function lm(e, t, n) {
-	return sm(e.publicKey, cm[e.publicKey.kind], t, n);
+function um(e, t, n) {
+	return cm(e.publicKey, lm[e.publicKey.kind], t, n);
 }
-async function um(e, t, n) {
-	let [r, ...i] = e.map(am), a = t.map(am), o = (e) => n >= e.from && n <= e.until;
+async function dm(e, t, n) {
+	let [r, ...i] = e.map(om), a = t.map(om), o = (e) => n >= e.from && n <= e.until;
 	if (!r?.server || !o(r)) return null;
 	let s = r;
 	for (let t = 0; t <= e.length; t++) {
 		let e = s;
-		if (a.some((t) => Le(t.der, e.der))) return r;
+		if (a.some((t) => Re(t.der, e.der))) return r;
 		let n;
-		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Le(s.subject, e.issuer) || !e.scheme || !im(s, r) || await sm(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
+		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Re(s.subject, e.issuer) || !e.scheme || !am(s, r) || await cm(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
 		if (!n) return null;
 		s = n;
 	}
 	return null;
 }
 // src/account/hpke.ts
-var dm = new Yt(), fm = new Xt();
-async function pm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await gm(e, t, a, i).createSenderContext({
-		recipientPublicKey: hm,
+var fm = new Xt(), pm = new Zt();
+async function mm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await _m(e, t, a, i).createSenderContext({
+		recipientPublicKey: gm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: _m(o)
+		context: vm(o)
 	};
 }
-async function mm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await gm(e, t, a, r).createRecipientContext({
-		recipientKey: hm,
+async function hm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await _m(e, t, a, r).createRecipientContext({
+		recipientKey: gm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), _m(o);
+	return a.fill(0), vm(o);
 }
-var hm = {};
-function gm({ id: e }, t, n, r) {
-	return new Tn({
+var gm = {};
+function _m({ id: e }, t, n, r) {
+	return new En({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8634,11 +8658,11 @@ function gm({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Dn(),
+		kdf: new On(),
 		aead: t
 	});
 }
-function _m(e) {
+function vm(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8646,36 +8670,36 @@ function _m(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var vm = BigInt(0), ym = BigInt(1), bm = BigInt(2), xm = BigInt(7), Sm = BigInt(256), Cm = BigInt(113), wm = [], Tm = [], Em = [];
-for (let e = 0, t = ym, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], wm.push(2 * (5 * r + n)), Tm.push((e + 1) * (e + 2) / 2 % 64);
-	let i = vm;
-	for (let e = 0; e < 7; e++) t = (t << ym ^ (t >> xm) * Cm) % Sm, t & bm && (i ^= ym << (ym << BigInt(e)) - ym);
-	Em.push(i);
+var ym = BigInt(0), bm = BigInt(1), xm = BigInt(2), Sm = BigInt(7), Cm = BigInt(256), wm = BigInt(113), Tm = [], Em = [], Dm = [];
+for (let e = 0, t = bm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Tm.push(2 * (5 * r + n)), Em.push((e + 1) * (e + 2) / 2 % 64);
+	let i = ym;
+	for (let e = 0; e < 7; e++) t = (t << bm ^ (t >> Sm) * wm) % Cm, t & xm && (i ^= bm << (bm << BigInt(e)) - bm);
+	Dm.push(i);
 }
-var Dm = Rp(Em, !0), Om = Dm[0], km = Dm[1], Am = (e, t, n) => n > 32 ? Vp(e, t, n) : zp(e, t, n), jm = (e, t, n) => n > 32 ? Hp(e, t, n) : Bp(e, t, n);
-function Mm(e, t = 24) {
+var Om = zp(Dm, !0), km = Om[0], Am = Om[1], jm = (e, t, n) => n > 32 ? Hp(e, t, n) : Bp(e, t, n), Mm = (e, t, n) => n > 32 ? Up(e, t, n) : Vp(e, t, n);
+function Nm(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Am(a, o, 1) ^ n[r], c = jm(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = jm(a, o, 1) ^ n[r], c = Mm(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Tm[n], a = Am(t, i, r), o = jm(t, i, r), s = wm[n];
+			let r = Em[n], a = jm(t, i, r), o = Mm(t, i, r), s = Tm[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= Om[r], e[1] ^= km[r];
+		e[0] ^= km[r], e[1] ^= Am[r];
 	}
-	gp(n);
+	_p(n);
 }
-var Nm = class e {
+var Pm = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8688,17 +8712,17 @@ var Nm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, up(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = hp(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, dp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = gp(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Sp(this.state32), Mm(this.state32, this.rounds), Sp(this.state32), this.posOut = 0, this.pos = 0;
+		Cp(this.state32), Nm(this.state32, this.rounds), Cp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		pp(this), dp(e);
+		mp(this), fp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8714,7 +8738,7 @@ var Nm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		pp(this, !1), dp(e), this.finish();
+		mp(this, !1), fp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8728,51 +8752,51 @@ var Nm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return up(e), this.xofInto(new Uint8Array(e));
+		return dp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (mp(e, this), this.finished) throw Error("digest() was already called");
+		if (hp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, gp(this.state);
+		this.destroyed = !0, _p(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, Pm = /* @__PURE__ */ ((e, t, n, r = {}) => Cp(() => new Nm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ wp(8)), { subtle: Fm } = crypto, Im = Fm, Lm = { name: "ML-KEM-768" }, Rm = "raw-public", zm = async (e, t) => new Uint8Array(await Fm.deriveBits({
+}, Fm = /* @__PURE__ */ ((e, t, n, r = {}) => wp(() => new Pm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Tp(8)), { subtle: Im } = crypto, Lm = Im, Rm = { name: "ML-KEM-768" }, zm = "raw-public", Bm = async (e, t) => new Uint8Array(await Im.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Bm = async (e, t = "raw") => new Uint8Array(await Fm.exportKey(t, e)), Vm = new En(), Hm = {
-	id: Vm.id,
+}, e, 256)), Vm = async (e, t = "raw") => new Uint8Array(await Im.exportKey(t, e)), Hm = new Dn(), Um = {
+	id: Hm.id,
 	async generate() {
-		let e = await Fm.generateKey({
+		let e = await Im.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Um(e.privateKey, await Bm(e.publicKey));
+		return Wm(e.privateKey, await Vm(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Vm.encap({ recipientPublicKey: await Wm(e) });
+		let { enc: t, sharedSecret: n } = await Hm.encap({ recipientPublicKey: await Gm(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Um(e, t) {
+function Wm(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Wm(t)
+				publicKey: await Gm(t)
 			};
-			return new Uint8Array(await Vm.decap({
+			return new Uint8Array(await Hm.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -8781,41 +8805,41 @@ function Um(e, t) {
 		}
 	};
 }
-var Wm = (e) => Vm.deserializePublicKey(e).catch(() => {
+var Gm = (e) => Hm.deserializePublicKey(e).catch(() => {
 	throw S();
-}), Gm = 1184, Km = 1088, qm = {
+}), Km = 1184, qm = 1088, Jm = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([Fm.generateKey(Lm, !1, ["encapsulateBits", "decapsulateBits"]), Fm.generateKey("X25519", !1, ["deriveBits"])]);
-		return Jm(async (t) => new Uint8Array(await Im.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Bm(e.publicKey, Rm), await Bm(t.publicKey)));
+		let [e, t] = await Promise.all([Im.generateKey(Rm, !1, ["encapsulateBits", "decapsulateBits"]), Im.generateKey("X25519", !1, ["deriveBits"])]);
+		return Ym(async (t) => new Uint8Array(await Lm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Vm(e.publicKey, zm), await Vm(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw S();
-		let t = e.slice(Gm), [n, r, i] = await Promise.all([
-			Fm.importKey(Rm, e.slice(0, Gm), Lm, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(Km), [n, r, i] = await Promise.all([
+			Im.importKey(zm, e.slice(0, Km), Rm, !0, ["encapsulateBits"]).catch(() => {
 				throw S();
 			}),
-			Fm.importKey("raw", t, "X25519", !0, []),
-			Fm.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await Im.encapsulateBits("ML-KEM-768", n), s = await Bm(i.publicKey), c = Ym(new Uint8Array(a), await zm(i.privateKey, r), s, t);
+			Im.importKey("raw", t, "X25519", !0, []),
+			Im.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await Lm.encapsulateBits("ML-KEM-768", n), s = await Vm(i.publicKey), c = Xm(new Uint8Array(a), await Bm(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Jm(e, t, n) {
+function Ym(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw S();
-			let i = r.slice(Km), a = await Fm.importKey("raw", i, "X25519", !0, []);
-			return Ym(await e(r.slice(0, Km)), await zm(t, a), i, n.slice(Gm));
+			let i = r.slice(qm), a = await Im.importKey("raw", i, "X25519", !0, []);
+			return Xm(await e(r.slice(0, qm)), await Bm(t, a), i, n.slice(Km));
 		}
 	};
 }
-function Ym(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = Pm(i);
+function Xm(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = Fm(i);
 	for (let n of [
 		e,
 		t,
@@ -8823,38 +8847,38 @@ function Ym(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Xm;
-function Zm() {
-	return Xm ??= qm.generate().then(() => !0, () => !1), Xm;
+var Zm;
+function Qm() {
+	return Zm ??= Jm.generate().then(() => !0, () => !1), Zm;
 }
 // src/account/channel.ts
-var { subtle: Qm } = crypto, $m = {
+var { subtle: $m } = crypto, eh = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, eh = {
+}, th = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, th = 1, nh = 204800, rh = 7948800, ih = 16, ah = 25, oh = 16, sh = (e, t) => v(`sotto ${e} 1 ${t}`), ch = b(0, 1);
-async function lh(e, t, n) {
-	let r = new Ve(t);
-	if (r.integer(1) !== $m.identity) throw S();
+}, nh = 1, rh = 204800, ih = 7948800, ah = 16, oh = 25, sh = 16, ch = (e, t) => v(`sotto ${e} 1 ${t}`), lh = b(0, 1);
+async function uh(e, t, n) {
+	let r = new He(t);
+	if (r.integer(1) !== eh.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await um(s, e.roots, n);
+	let l = await dm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await lm(l, y(sh(e.service, "identity"), ch, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new Ve(a);
-	if (u.integer(1) !== th) throw S();
+	if (!await um(l, y(ch(e.service, "identity"), lh, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new He(a);
+	if (u.integer(1) !== nh) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -8862,47 +8886,47 @@ async function lh(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > rh) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > ih) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await Be(a),
+		hash: await Ve(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function uh(e) {
-	if (e.keys.has(1) && await Zm()) return {
+async function dh(e) {
+	if (e.keys.has(1) && await Qm()) return {
 		suite: 1,
-		kem: qm
+		kem: Jm
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Hm
+		kem: Um
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function dh(e, t, n) {
-	let r = await n.generate(), i = y(b($m.open, 1), b(th, 1), b(t, 2), e.hash), { enc: a, context: o } = await pm(n, dm, e.keys.get(t), y(sh(e.service, "open"), ch, i)), s = y(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function fh(e, t, n) {
+	let r = await n.generate(), i = y(b(eh.open, 1), b(nh, 1), b(t, 2), e.hash), { enc: a, context: o } = await mm(n, fm, e.keys.get(t), y(ch(e.service, "open"), lh, i)), s = y(i, Le(a), Le(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => fh(e.service, n, r, c, s, t)
+		finish: (t) => ph(e.service, n, r, c, s, t)
 	};
 }
-async function fh(e, t, n, r, a, o) {
-	let s = new Ve(o);
-	if (s.integer(1) !== $m.accept) throw S();
-	let c = s.take(ih), l = s.bytes16(), u = s.take(32);
+async function ph(e, t, n, r, a, o) {
+	let s = new He(o);
+	if (s.integer(1) !== eh.accept) throw S();
+	let c = s.take(ah), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await ph(e, r, await (await mm(t, fm, n, l, y(sh(e, "accept"), ch, await Be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!Le(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new mh(e, c, d.binding, d.toService, d.toClient);
+	let d = await mh(e, r, await (await hm(t, pm, n, l, y(ch(e, "accept"), lh, await Ve(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!Re(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new hh(e, c, d.binding, d.toService, d.toClient);
 }
-async function ph(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Be(y(sh(e, "transcript"), ch, ...a)), s = Dp(qp, n, t);
+async function mh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Ve(y(ch(e, "transcript"), lh, ...a)), s = Op(Jp, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Ap(qp, s, y(sh(e, t), ch, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Qm.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => jp(Jp, s, y(ch(e, t), lh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await $m.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -8915,7 +8939,7 @@ async function ph(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var mh = class {
+var hh = class {
 	id;
 	binding;
 	service;
@@ -8927,15 +8951,15 @@ var mh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b($m.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + oh > nh) throw new i("too_large");
-		return y(t, new Uint8Array(await Qm.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(eh.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + sh > rh) throw new i("too_large");
+		return y(t, new Uint8Array(await $m.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, ah);
-		if (!Le(t, y(b($m.data, 1), this.id, b(this.came++, 8)))) throw S();
+		let t = e.slice(0, oh);
+		if (!Re(t, y(b(eh.data, 1), this.id, b(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await Qm.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(ah)));
+			return new Uint8Array(await $m.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(oh)));
 		} catch {
 			throw S();
 		}
@@ -8947,21 +8971,21 @@ var mh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(sh(this.service, "frame"), ch, b(e, 1), n)
+			additionalData: y(ch(this.service, "frame"), lh, b(e, 1), n)
 		};
 	}
 };
-function hh(e) {
+function gh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
+var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === eh.busy ? "busy" : e === eh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === th.busy ? "busy" : e === th.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, bh = class {
+}, xh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -8989,7 +9013,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === $m.reset) throw new yh(t[t.length - 1] ?? 0);
+		if (t[0] === eh.reset) throw new bh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9000,7 +9024,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, xh = class {
+}, Sh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9014,7 +9038,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < vh;
+		return !this.over && Date.now() - this.since < yh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9022,7 +9046,7 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(hh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(gh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9033,14 +9057,14 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect($m.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), _h));
+				let e = await this.session.open(await this.frames.expect(eh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), vh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Sh = class {
+}, Ch = class {
 	way;
 	peer = null;
 	line = null;
@@ -9048,11 +9072,11 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + gh;
+		let n = Date.now() + _h;
 		for (let r = 0;; r++) {
-			let a = await Ch(n, this.open()), o = a.received;
+			let a = await wh(n, this.open()), o = a.received;
 			try {
-				return await Ch(n, a.ask(typeof e == "function" ? await e() : e));
+				return await wh(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9069,25 +9093,25 @@ var gh = 2e4, _h = 6e4, vh = 33e5, yh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof yh) || t.reason !== eh.identity || e > 0) throw t;
+			if (!(t instanceof bh) || t.reason !== th.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new bh(o);
-			await Ch(Date.now() + gh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([$m.identify])), this.peer = await lh(n, await e.expect($m.identity), Date.now()));
-			let { suite: t, kem: a } = await uh(this.peer), s = await dh(this.peer, t, a);
+			let e = new xh(o);
+			await wh(Date.now() + _h, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([eh.identify])), this.peer = await uh(n, await e.expect(eh.identity), Date.now()));
+			let { suite: t, kem: a } = await dh(this.peer), s = await fh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new xh(e, await s.finish(await e.expect($m.accept)), i);
+			let c = new Sh(e, await s.finish(await e.expect(eh.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Ch(e, t) {
+async function wh(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9098,12 +9122,12 @@ async function Ch(e, t) {
 	}
 }
 // src/account/identity.ts
-var wh = class {
+var Th = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Sh({
+		this.domain = e.domain, this.asking = new Ch({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9121,9 +9145,9 @@ var wh = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Th(r);
+			throw Eh(r);
 		}
-		throw Th({
+		throw Eh({
 			status: r,
 			headers: i,
 			body: {
@@ -9137,16 +9161,16 @@ var wh = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _r());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = vr());
 		let s = await this.asking.ask(async () => {
-			let a = r && await gr(r, {
+			let a = r && await _r(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: _r(),
+				id: vr(),
 				method: e,
 				path: t,
 				headers: {
@@ -9163,23 +9187,23 @@ var wh = class {
 		};
 	}
 };
-function Th({ headers: e, body: t }) {
+function Eh({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var Eh = 16, Dh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Re((await Be(y(v(e), b(0, 1), t))).subarray(0, Eh))));
-async function Oh(e) {
-	return (await Dh(e)).join(".");
+var Dh = 16, Oh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => ze((await Ve(y(v(e), b(0, 1), t))).subarray(0, Dh))));
+async function kh(e) {
+	return (await Oh(e)).join(".");
 }
-async function kh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await Ah(e, n) : e, s = new wh(o, r, i);
+async function Ah({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await jh(e, n) : e, s = new Th(o, r, i);
 	try {
 		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(x(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await Oh(o),
+				fingerprint: await kh(o),
 				basis: a
 			},
 			keys: n.map(x),
@@ -9189,8 +9213,8 @@ async function kh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
 		s.close();
 	}
 }
-async function Ah(e, t) {
-	let n = await Dh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function jh(e, t) {
+	let n = await Oh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9198,7 +9222,7 @@ async function Ah(e, t) {
 	};
 }
 // src/account/trust.ts
-async function jh(e) {
+async function Mh(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9211,9 +9235,9 @@ async function jh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Mh(await t.json().catch(() => null));
+	return Nh(await t.json().catch(() => null));
 }
-function Mh(e) {
+function Nh(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -9222,14 +9246,14 @@ function Mh(e) {
 	};
 }
 // sdk/src/identity.ts
-function Nh(e, t) {
+function Ph(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await jh((e, t) => fetch(n + String(e), t));
+			let e = await Mh((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return kh({
+			return Ah({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9239,11 +9263,11 @@ function Nh(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function Ph(e) {
-	let t = new Fh(e);
+async function Fh(e) {
+	let t = new Ih(e);
 	return await t.join(), t;
 }
-var Fh = class {
+var Ih = class {
 	store;
 	media;
 	publishing;
@@ -9262,7 +9286,7 @@ var Fh = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = $f(re(n, "en"), ie);
+		let { get: c, subscribe: l, dispatch: u } = ep(re(n, "en"), ie);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9272,9 +9296,9 @@ var Fh = class {
 			update: { set: { pin: o ?? "" } }
 		}), this.media = new ke((e) => this.publishing.ended(e));
 		let d = navigator.mediaCapabilities;
-		this.publishing = new Pe(this.store, this.media, {
+		this.publishing = new Fe(this.store, this.media, {
 			codec: a,
-			scalability: Qf(a, d?.encodingInfo.bind(d)),
+			scalability: $f(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9283,24 +9307,24 @@ var Fh = class {
 		}), this.speakers.hidden = !0, this.sinks = new we(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Xf(this.store, this.publishing, this.sinks, {
+		})), this.stay = new Zf(this.store, this.publishing, this.sinks, {
 			socket: Te(e),
 			client: "sdk/1",
-			identity: Nh(e, s),
+			identity: Ph(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Rf), l((e) => {
-			this.draw(e), sp(e.screen === "meeting"), this.emit("change", this);
+		}, zf), l((e) => {
+			this.draw(e), cp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new np((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new rp((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9319,6 +9343,12 @@ var Fh = class {
 			type: "over",
 			over: "left"
 		}));
+	}
+	async handOverAndLeave(e) {
+		await this.stay.moderate("make-host", e), this.leave();
+	}
+	endMeeting() {
+		return this.stay.end();
 	}
 	on(e, t) {
 		let n = this.listeners.get(e) ?? /* @__PURE__ */ new Set();
@@ -9346,7 +9376,7 @@ var Fh = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Lh(this.store.get());
+		return Rh(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9364,7 +9394,7 @@ var Fh = class {
 		xe(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = Ih(t, n), i = new ep(e, (t) => {
+		let r = Lh(t, n), i = new tp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9372,7 +9402,7 @@ var Fh = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ge(this.store.get()), Ih(e, t))?.track ?? null;
+		return this.find(ge(this.store.get()), Lh(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9390,7 +9420,7 @@ var Fh = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Lh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Rh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9421,8 +9451,8 @@ var Fh = class {
 			track: r
 		};
 	}
-}, Ih = (e, t) => t === "screen" ? `${e}/screen` : e, Lh = ({ link: e, media: t }) => ({
+}, Lh = (e, t) => t === "screen" ? `${e}/screen` : e, Rh = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, Fh as Meeting, r as SottoRoom, Ph as join };
+export { i as Failure, Ih as Meeting, r as SottoRoom, Fh as join };

@@ -184,6 +184,20 @@ export class Meeting {
     this.store.dispatch({ type: 'over', over: 'left' });
   }
 
+  /** Hosts only: makes another participant a host, then leaves. If that is refused, it stays and rejects. */
+  async handOverAndLeave(participant: string): Promise<void> {
+    await this.stay.moderate('make-host', participant);
+    this.leave();
+  }
+
+  /**
+   * Hosts only: ends the meeting for all participants, who each receive `over` with `ended`. The
+   * room stays open for later meetings.
+   */
+  endMeeting(): Promise<void> {
+    return this.stay.end();
+  }
+
   /** Adds an event listener. Returns a function that removes it. */
   on<K extends keyof Events>(event: K, listener: (detail: Events[K]) => void): () => void {
     const all = this.listeners.get(event) ?? new Set();

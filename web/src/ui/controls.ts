@@ -14,6 +14,7 @@ import { h, setAttribute, setText } from './dom';
 import { icon } from './icons';
 import type { Icon } from './icons';
 import { keys } from './keyboard';
+import { askToLeave } from './leave';
 import { menuFor } from './menu';
 import type { Entry, Item } from './menu';
 import { layoutEntries, selfEntries } from './person';
@@ -65,7 +66,7 @@ export function controlsView(app: App, stage: { aside(): void }): View {
   const copy = button('copy', keys.copy, () => void app.meetings.copyLink());
   const layout = button('layout', '');
   const more = button('more', '');
-  const leave = button('leave', '', () => app.leave());
+  const leave = button('leave', '', () => askToLeave(app));
   share.element.hidden = !canShareScreen();
   const time = h('time', { class: 'controls-time' });
 

@@ -38,3 +38,8 @@ export function showTrack(video: HTMLVideoElement, track: MediaStreamTrack | nul
   video.srcObject = track ? new MediaStream([track]) : null;
   if (track) video.play().catch(() => undefined); // a hidden page plays when it is seen
 }
+
+/** Gives a video element the class `portrait` while its frames are not wider than high, so that it is not cropped. */
+export function keepPortraitWhole(video: HTMLVideoElement): void {
+  video.addEventListener('resize', () => video.classList.toggle('portrait', video.videoHeight > 0 && video.videoHeight >= video.videoWidth));
+}

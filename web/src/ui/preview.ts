@@ -2,14 +2,14 @@
 
 import { corner } from '../account/corner';
 import type { App } from '../app';
-import { period, raw, t } from '../i18n';
+import { describeSeries, period, raw, t } from '../i18n';
 import type { Key } from '../i18n';
 import { blurred, browser, canChooseSpeaker, meter } from '../media';
 import type { OwnSource, State } from '../state';
 import { h, setAttribute, setText } from './dom';
 import { icon } from './icons';
 import { avatar, deviceChoice, pageHead, problemBox, speakerTest } from './parts';
-import { showTrack } from './picture';
+import { keepPortraitWhole, showTrack } from './picture';
 import type { View } from './view';
 
 export function previewView(app: App): View {
@@ -17,6 +17,7 @@ export function previewView(app: App): View {
   video.muted = true;
   video.autoplay = true;
   video.playsInline = true;
+  keepPortraitWhole(video);
   const face = h('div', { class: 'preview-face' });
   const says = h('p', { class: 'preview-says' });
   const mic = toggle(app, 'microphone');
@@ -46,8 +47,10 @@ export function previewView(app: App): View {
     if (app.state.problem === 'name') name.focus(); // once: from there on people go where they like
   };
   const code = h('p', { class: 'code' });
+  const title = h('h2', { class: 'meeting-title' });
   const date = h('span');
-  const when = h('p', { class: 'when' }, icon('calendar'), date);
+  const series = h('span', { class: 'series' });
+  const when = h('p', { class: 'when' }, icon('calendar'), h('span', {}, date, series));
   const element = h('div', { class: 'page preview' },
     pageHead(app, corner(app)),
     h('main', { class: 'preview-body' },
@@ -56,7 +59,7 @@ export function previewView(app: App): View {
       h('form', { class: 'preview-card stack', on: { submit } },
         h('div', {},
           h('h1', {}, t('pre.title')),
-          when, code),
+          title, when, code),
         nameField, as,
         problem.element, waiting, join, giveUp,
         h('button', { class: 'button', type: 'button', data: { action: 'copy' }, on: { click: () => void app.meetings.copyLink() } }, icon('link'), h('span', {}, t('people.invite')))),
@@ -83,8 +86,12 @@ export function previewView(app: App): View {
     element,
     update(s) {
       setText(code, t('pre.room', { room: s.code || s.room }));
-      when.hidden = s.when === null;
-      setText(date, s.when ? period(s.when) : raw(''));
+      const time = s.scheduled ?? s.when;
+      title.hidden = s.scheduled === null;
+      setText(title, raw(s.scheduled?.title ?? ''));
+      when.hidden = time === null;
+      setText(date, time ? period(time) : raw(''));
+      setText(series, s.scheduled?.series ? describeSeries(s.scheduled.series) : raw(''));
       const track = s.own.camera.on && !s.own.camera.busy ? app.media.track('camera') : null;
       showTrack(video, track);
       face.hidden = track !== null;

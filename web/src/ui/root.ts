@@ -8,6 +8,7 @@ import type { State } from '../state';
 import { breakoutsView } from './breakouts';
 import { h } from './dom';
 import { encryptionDialog } from './encryptiondialog';
+import { leaveDialog } from './leave';
 import { meetingView } from './meeting';
 import { networkView } from './network';
 import { overView } from './over';
@@ -39,7 +40,7 @@ export function mount(app: App, body: HTMLElement): void {
       }
       document.documentElement.lang = language();
       screen = screens[s.screen](app);
-      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app)];
+      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app)];
       body.prepend(screen.element, ...dialogs.map((view) => view.element));
     }
     screen?.update(s);

@@ -11,7 +11,7 @@ import type { Area } from './layout';
 import { menuFor } from './menu';
 import { avatar } from './parts';
 import { personEntries } from './person';
-import { Picture } from './picture';
+import { Picture, keepPortraitWhole } from './picture';
 
 export class TileView {
   readonly element: HTMLElement;
@@ -37,6 +37,7 @@ export class TileView {
       const { videoWidth, videoHeight } = this.video;
       if (videoWidth && videoHeight) this.element.style.setProperty('--aspect', String(videoWidth / videoHeight));
     });
+    keepPortraitWhole(this.video);
     this.pin = h('button', { class: 'tile-act tile-pin', type: 'button', hidden: tile.self, on: { click: () => app.pin(tile.key) } }, icon('pin'));
     this.more = h('button', { class: 'tile-act tile-more', type: 'button' }, icon('more'));
     this.menu = menuFor(this.more, raw(tile.name), () => personEntries(app, tile.participant, tile.kind));
