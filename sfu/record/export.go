@@ -107,7 +107,9 @@ func (t *trackExport) createFile(codec rtp.Codec, out *FileEntry, decrypt contai
 		out.Name, out.Format = fileStem(t.entry.Number, "audio", len(t.entry.Files))+".ogg", FormatOgg
 		return asFile(newSound(d, out.Name, uint32(t.entry.Number)))
 	}
-	name := func(extension string) string { return fileStem(t.entry.Number, "video", len(t.entry.Files)) + extension }
+	name := func(extension string) string {
+		return fileStem(t.entry.Number, "video", len(t.entry.Files)) + extension
+	}
 	video := newPictures(d, codec, out, name, func(from, to int64) {
 		put(&t.entry.Gaps, Gap{Span: Span{AtSeconds: out.OffsetSeconds + seconds(from), Seconds: seconds(to - from)}, Reason: GapLoss}, &t.entry.Omitted)
 	})

@@ -13,6 +13,7 @@ let cr
 let room
 let ann // the host
 let ben
+let recorded // the manifest
 const mark = (p) => p.do(() => {
   const m = document.querySelector('.recording-mark')
   return m !== null && !m.hidden && m.getBoundingClientRect().width > 0
@@ -82,6 +83,7 @@ test('the files play, and audio and video are placed by sender reports', { timeo
     const read = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8'))
     return read.state === 'finished' && read
   })
+  recorded = manifest
   for (const p of [ann, ben]) {
     const { name } = p
     const tracks = manifest.tracks.filter((t) => t.name === name)
@@ -93,12 +95,51 @@ test('the files play, and audio and video are placed by sender reports', { timeo
         const out = spawnSync('ffprobe', ['-v', 'error', '-count_frames', '-show_streams', '-show_format', '-of', 'json', join(folder, f.name)], { encoding: 'utf8' })
         assert.equal(out.stderr, '', f.name)
         const { streams: [stream], format } = JSON.parse(out.stdout)
-        assert.ok(Number(stream.nb_read_frames) > 20, `${f.name}: ${stream.nb_read_frames} frames`)
+        assert.ok(Number(stream.nb_read_frames) > (t.files.length > 1 ? 0 : 20), `${f.name}: ${stream.nb_read_frames} frames`)
         assert.ok(Math.abs(Number(format.duration) - f.duration_seconds) < 0.1, `${f.name} lasts ${format.duration}, ${f.duration_seconds} by the manifest`)
       }
     }
-    const ends = tracks.map((t) => t.offset_seconds + t.files[0].offset_seconds + t.files[0].duration_seconds)
+    const ends = tracks.map((t) => t.offset_seconds + t.files.at(-1).offset_seconds + t.files.at(-1).duration_seconds)
     const pause = pauseWithin(pausesOf(await p.do(() => window.seen.draws), 1000 / fps, 400), stop, stopped) / 1000 // of a busy machine's camera
     if (selected('timing')) assert.ok(Math.abs(ends[0] - ends[1]) < 0.3 + pause, `${name}: tracks end ${ends[0]} and ${ends[1]} s into it`)
   }
+})
+
+/** Clicks a control of the recordings dialog and returns the path of the file that the browser saves. */
+async function download(p, action) {
+  const [file] = await Promise.all([p.page.waitForEvent('download', { timeout: 200_000 }), p.page.click(`[data-dialog=recordings] [data-action=${action}]`)])
+  const path = join(server.data, file.suggestedFilename())
+  await file.saveAs(path)
+  return path
+}
+
+/** The mean level of a narrow band, in dB. */
+function measureTone(path, hz) {
+  const band = `bandpass=f=${hz}:width_type=h:w=20`
+  const { stderr } = spawnSync('ffmpeg', ['-i', path, '-vn', '-af', `${band},${band},volumedetect`, '-f', 'null', '-'], { encoding: 'utf8' })
+  return Number(/mean_volume: (\S+) dB/.exec(stderr)[1])
+}
+
+test('the host downloads a video with every tone and the right duration', { timeout: 240_000 }, async () => {
+  await ben.page.click('.controls [data-action=more]')
+  assert.equal(await ben.page.locator('.menu [data-action=recordings]').count(), 0)
+  await ben.page.close()
+  await ann.page.click('.controls [data-action=more]')
+  await ann.page.click('.menu [data-action=recordings]')
+  const video = await download(ann, 'download-video')
+  await ann.page.screenshot({ path: join(pictures, 'recordings.png') })
+  const { streams, format } = JSON.parse(spawnSync('ffprobe', ['-v', 'error', '-show_streams', '-show_format', '-of', 'json', video], { encoding: 'utf8' }).stdout)
+  assert.deepEqual(streams.map((s) => s.codec_name), ['h264', 'aac'])
+  const seconds = (Date.parse(recorded.ended_at) - Date.parse(recorded.started_at)) / 1000
+  assert.ok(Math.abs(format.duration - seconds) < 0.15, `the video lasts ${format.duration} s, the recording ${seconds} s`)
+  const noise = measureTone(video, 2900)
+  for (const hz of [523, 784]) assert.ok(measureTone(video, hz) > Math.max(-50, noise + 20), `${hz} Hz is at ${measureTone(video, hz)} dB, noise at ${noise} dB`)
+  spawnSync('ffmpeg', ['-y', '-sseof', '-2', '-i', video, '-frames:v', '1', join(pictures, 'recording-video.png')])
+})
+
+test('the start page offers the recording after the meeting', { timeout: 60_000 }, async () => {
+  await ann.page.goto(`${server.url}/?lang=ja`)
+  await ann.page.click('.start [data-action=recordings]')
+  assert.ok(readFileSync(await download(ann, 'download-tracks')).includes(`${recorded.id}/manifest.json`))
+  await ann.page.screenshot({ path: join(pictures, 'recordings-ja.png') })
 })

@@ -46,7 +46,7 @@ export function authorizeBy(by: Authorize): void {
   authorize = by;
 }
 
-function post<T>(path: string, body: object, bearer?: string): Promise<T> {
+export function post<T>(path: string, body: object, bearer?: string): Promise<T> {
   return call<T>('POST', path, body, bearer);
 }
 

@@ -23,7 +23,7 @@ import { Room } from './room';
 import { fingerprintOfLink, fragmentOf, parseRoute, withFingerprint } from './route';
 import type { Options } from './route';
 import { scalabilityOf } from './scalability';
-import { hostTokens, offerHost, preference, remember, rememberLook, rememberedLook, rememberedPin } from './settings';
+import { hostToken, hostTokens, offerHost, preference, remember, rememberLook, rememberedLook, rememberedPin } from './settings';
 import { initialState, reduce } from './state';
 import type { Action, Dialog, Look, Notice, OwnSource, Panel, State } from './state';
 import { createStore } from './store';
@@ -81,7 +81,7 @@ export class App {
         this.notice(name ? t('notice.breakout.in', { name }) : t('notice.breakout.back'));
       },
       role: (role) => this.notice(t(roleNotice[role])),
-      recordingOver: (ended) => this.notice(t(endedNotice[ended || 'stopped']), ended === 'stopped' ? 'plain' : 'warn'),
+      recordingOver: (ended) => this.notice(t(ended === 'stopped' && hostToken(this.state.room) ? 'notice.recording.saved' : endedNotice[ended || 'stopped']), ended === 'stopped' ? 'plain' : 'warn'),
       mutedByHost: (source) => this.notice(t(mutedNotice[source]), 'warn'),
     });
     this.store.subscribe((s) => this.settled(s));

@@ -135,6 +135,10 @@ export function forgetOrganizerTokens(): void {
   organizerTokens.clear();
 }
 
+export function allHostTokens(): string[] {
+  return [...hosts().map(([, token]) => token), ...organizerTokens.values()];
+}
+
 function storedHostToken(room: string): string | undefined {
   return hosts().find(([r]) => r === room)?.[1];
 }

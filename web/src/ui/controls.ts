@@ -6,6 +6,7 @@ import { clock, languageName, raw, t } from '../i18n';
 import type { Text } from '../i18n';
 import { blurred, canShareScreen } from '../media';
 import type { Device } from '../media';
+import { hostToken } from '../settings';
 import { captionLanguages, seats } from '../state';
 import type { OwnSource, State } from '../state';
 import { canShowAside } from './aside';
@@ -103,6 +104,7 @@ export function controlsView(app: App, stage: { aside(): void }): View {
       // No key: to be recorded must not be a slip of a finger.
       entries.push(null, item('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
     }
+    if (canRecord && hostToken(app.state.room)) entries.push(item('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
     if (role === 'host') entries.push(null, ...hostEntries(app, app.state), item('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
     const languages = captionLanguages(app.state);
     if (languages.length > 0) {

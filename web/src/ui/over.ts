@@ -9,6 +9,7 @@ import { h } from './dom';
 import { icon } from './icons';
 import type { Icon } from './icons';
 import { pageHead } from './parts';
+import { recordingsButton } from './recordings';
 import type { View } from './view';
 
 const looks: Record<State['over'], { glyph: Icon; again: Key | '' }> = {
@@ -31,6 +32,7 @@ export function overView(app: App): View {
       text ? h('p', {}, text.message, h('br'), text.hint) : h('p', {}, t(`over.${over}.text` as Key)),
       h('div', { class: 'row center' },
         again !== '' && h('button', { class: 'button primary', type: 'button', data: { action: 'again' }, on: { click: () => void app.preview(room) } }, t(again)),
+        recordingsButton(app),
         h('button', { class: 'button', type: 'button', data: { action: 'home' }, on: { click: () => app.goHome() } }, t('over.home')))));
   return { element, update: () => undefined };
 }

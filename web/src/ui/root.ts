@@ -13,6 +13,7 @@ import { meetingView } from './meeting';
 import { networkView } from './network';
 import { overView } from './over';
 import { previewView } from './preview';
+import { recordingsView } from './recordings';
 import { scheduleView } from './schedule';
 import { settingsView } from './settings';
 import { startView } from './start';
@@ -40,7 +41,7 @@ export function mount(app: App, body: HTMLElement): void {
       }
       document.documentElement.lang = language();
       screen = screens[s.screen](app);
-      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app)];
+      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app), recordingsView(app)];
       body.prepend(screen.element, ...dialogs.map((view) => view.element));
     }
     screen?.update(s);

@@ -8,6 +8,7 @@ import { h } from './dom';
 import { drawing, icon } from './icons';
 import type { Icon } from './icons';
 import { ownerField, pageHead, problemBox } from './parts';
+import { recordingsButton } from './recordings';
 import { plansView } from './schedule';
 import type { View } from './view';
 
@@ -43,7 +44,7 @@ export function startView(app: App): View {
         h('h1', {}, t('app.tagline')),
         h('p', { class: 'lead' }, t('app.lead')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); void app.meetings.start(owner.value()); } } },
-          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), problem.element),
+          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), recordingsButton(app), problem.element),
         h('p', { class: 'divider' }, t('start.or')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); setBad(!app.meetings.goTo(link.value)); } } },
           h('div', { class: 'join-row' }, link, h('button', { class: 'button', type: 'submit', data: { action: 'go' } }, t('start.join'))),

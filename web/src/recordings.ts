@@ -1,0 +1,38 @@
+// The HTTP calls for the stored recordings of the rooms that this browser hosts.
+
+import { post } from './api';
+import { allHostTokens, hostToken } from './settings';
+
+export interface Recording {
+  id: string;
+  room: string;
+  started: string;
+  seconds: number;
+  bytes: number;
+  running: boolean;
+  incomplete: boolean;
+  video: {
+    state: 'none' | 'preparing' | 'ready' | 'failed' | 'unavailable';
+    reason?: 'running' | 'encrypted' | 'empty' | 'no_ffmpeg' | 'no_space' | 'error';
+    bytes?: number;
+  };
+  videoUrl: string;
+  archiveUrl: string;
+}
+
+export interface RecordingList {
+  recordings: Recording[];
+  /** A server of the cluster did not answer. */
+  partial?: boolean;
+}
+
+/** Lists the recordings of one room, or of all hosted rooms if room is empty. */
+export async function listRecordings(room: string): Promise<RecordingList> {
+  const hostTokens = room ? [hostToken(room) ?? ''].filter(Boolean) : allHostTokens();
+  return hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens }) : { recordings: [] };
+}
+
+/** Asks the server to make the video. */
+export function prepareVideo({ id, room }: Recording): Promise<Recording> {
+  return post<Recording>(`/api/v1/recordings/${encodeURIComponent(id)}/video`, { hostToken: hostToken(room) });
+}
