@@ -46,6 +46,8 @@ type Config struct {
 	Relay       Relay
 	// RecordingLibrary serves /admin/v1/recordings; nil has none.
 	RecordingLibrary RecordingLibrary
+	// LiveStreams serves /admin/v1/conferences/{room}/stream; nil finds no meeting.
+	LiveStreams LiveStreams
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
 	// Upgrader upgrades nodes in place; nil finds no node.
@@ -157,6 +159,7 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	operations{cfg: cfg, log: log}.register(api)
 	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
 	registerLibrary(api, operations{cfg: cfg, log: log})
+	registerLiveStreams(api, operations{cfg: cfg, log: log})
 	registerUpgrade(api, cfg.Upgrader)
 	problem.Describe(api.OpenAPI())
 	out, err := json.MarshalIndent(api.OpenAPI(), "", "  ")

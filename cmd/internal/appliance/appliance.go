@@ -224,6 +224,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if child := findChild(a.children, "kms"); child != nil && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
+	superviseLiveStreams(a)
 	a.group.Go("database monitor", a.meetings.database.Run)
 	a.group.Go("https certificate", a.cert.Watch)
 	a.group.Go("admin certificate", adminCert.Watch)
@@ -278,7 +279,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
-	cfg.RecordingLibrary = a.meetings.library
+	cfg.RecordingLibrary, cfg.LiveStreams = a.meetings.library, a.meetings.live
 	if a.routing != nil {
 		cfg.Drains = a.replicas.drains
 		return a.routing.newAdminHandler(cfg)

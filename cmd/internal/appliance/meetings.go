@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/cascade"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/recorder/library"
+	"github.com/sotto-edge/sotto/cmd/internal/recorder/live"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/control/webhook"
@@ -54,6 +55,7 @@ type meetings struct {
 	streaming  sync.WaitGroup
 	recorder   *record.Recorder // nil: recording is disabled
 	library    *library.Library
+	live       *live.Manager
 	webhooks   *webhook.Sender // nil: no webhooks
 	service    *signaling.Service
 	activity   activityLog
@@ -225,6 +227,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 		mux.Handle(m.keys.Pattern(), m.keys)
 	}
 	m.library = openLibrary(m, opts, routes, mux, log)
+	m.live = openLiveStreams(m, opts, routes, mux, log)
 	mux.Handle("/", web.Handler(web.Config{Embedders: cfg.Server.Embedders}))
 	m.handler = mux
 

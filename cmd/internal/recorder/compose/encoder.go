@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"sync"
@@ -33,7 +34,20 @@ type encoder struct {
 	err          error // set before exited is closed
 }
 
-func (f *FFmpeg) startEncoder(ctx context.Context, output ...string) (*encoder, error) {
+// progressWriter calls a function whenever ffmpeg reports progress with encoded frames.
+type progressWriter func()
+
+var framesEncoded = regexp.MustCompile(`(?m)^frame=[1-9]`)
+
+func (f progressWriter) Write(p []byte) (int, error) {
+	if framesEncoded.Match(p) {
+		f()
+	}
+	return len(p), nil
+}
+
+// startEncoder starts the process. progress, if not nil, is called while it writes its output.
+func (f *FFmpeg) startEncoder(ctx context.Context, progress func(), output ...string) (*encoder, error) {
 	videoIn, videoOut, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -45,11 +59,17 @@ func (f *FFmpeg) startEncoder(ctx context.Context, output ...string) (*encoder, 
 	}
 	defer audioIn.Close()
 	noProbe := []string{"-probesize", "32", "-analyzeduration", "1"}
+	if progress != nil {
+		output = append([]string{"-progress", "pipe:1"}, output...)
+	}
 	cmd := f.command(ctx, slices.Concat(
 		noProbe, []string{"-f", "rawvideo", "-pixel_format", "yuv420p", "-video_size", fmt.Sprintf("%dx%d", outputSize.width, outputSize.height), "-framerate", strconv.Itoa(frameRate), "-i", "pipe:3"},
 		noProbe, []string{"-f", "s16le", "-ar", strconv.Itoa(sampleRate), "-ac", strconv.Itoa(channels), "-i", "pipe:4"},
 		f.encoder, []string{"-g", strconv.Itoa(2 * frameRate), "-c:a", "aac", "-aac_coder", "fast", "-b:a", "128k"}, output)...)
 	cmd.ExtraFiles = []*os.File{videoIn, audioIn}
+	if progress != nil {
+		cmd.Stdout = progressWriter(progress)
+	}
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, videoOut.Close(), audioOut.Close())
 	}

@@ -44,7 +44,7 @@ func (f *FFmpeg) Export(ctx context.Context, x Export) (time.Duration, error) {
 	if x.MaxBytes > 0 {
 		output = append([]string{"-fs", strconv.FormatInt(x.MaxBytes, 10)}, output...)
 	}
-	e, err := f.startEncoder(ctx, output...)
+	e, err := f.startEncoder(ctx, nil, output...)
 	if err != nil {
 		return 0, err
 	}

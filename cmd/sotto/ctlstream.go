@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/admin"
+)
+
+type streamCommands struct {
+	Get   streamGet   `cmd:"" default:"withargs" help:"Show the state of a meeting's stream."`
+	Start streamStart `cmd:"" help:"Start streaming a meeting. All participants see a broadcast."`
+	Stop  streamStop  `cmd:"" help:"Stop streaming a meeting."`
+}
+
+type (
+	streamGet   struct{ roomArg }
+	streamStop  struct{ roomArg }
+	streamStart struct {
+		roomArg
+		Destination string `arg:"" help:"Name in streaming.destinations."`
+		KeyFile     string `help:"File with the stream key, if the destination needs one." placeholder:"FILE"`
+	}
+)
+
+// Run shows a stream.
+func (v streamGet) Run(c *ctlCommand, env environment) error {
+	var s admin.LiveStream
+	return c.call(env, http.MethodGet, v.path("stream"), nil, &s, func(w io.Writer) {
+		fmt.Fprintf(w, "destination\t%s\nstate\t%s\nstarted\t%s\n", s.Destination, s.State, s.Started.Local().Format(time.DateTime))
+		if s.Reason != "" {
+			fmt.Fprintf(w, "reason\t%s: %s\n", s.Reason, s.Detail)
+		}
+	})
+}
+
+// Run starts a stream and waits until the destination has accepted it.
+func (v streamStart) Run(c *ctlCommand, env environment) error {
+	body := map[string]string{"destination": v.Destination}
+	if v.KeyFile != "" {
+		key, err := os.ReadFile(v.KeyFile)
+		if err != nil {
+			return err
+		}
+		body["key"] = strings.TrimSpace(string(key))
+	}
+	client, err := c.adminClient(env)
+	if err != nil {
+		return err
+	}
+	path := "/admin/v1" + v.path("stream")
+	if _, err := client.Do(http.MethodPut, path, body); err != nil {
+		return err
+	}
+	s := admin.LiveStream{State: "starting"}
+	for tick := time.Tick(250 * time.Millisecond); s.State == "starting"; {
+		<-tick
+		if err := client.Get(path, &s); err != nil {
+			return err
+		}
+	}
+	if s.State == "failed" {
+		return fmt.Errorf("ctl: the stream failed (%s): %s", s.Reason, s.Detail)
+	}
+	return streamGet{v.roomArg}.Run(c, env)
+}
+
+// Run stops a stream.
+func (v streamStop) Run(c *ctlCommand, env environment) error {
+	return c.call(env, http.MethodDelete, v.path("stream"), nil, nil, printLine("stopped"))
+}

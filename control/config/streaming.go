@@ -1,0 +1,36 @@
+package config
+
+import (
+	"net/url"
+	"strings"
+	"unicode"
+)
+
+// Streaming configures live streams to RTMP and HLS.
+type Streaming struct {
+	Destinations []string `toml:"destinations" doc:"Where hosts and the admin API may stream a meeting, each as NAME=TARGET. A target is an rtmp:// or rtmps:// URL, or the absolute path of a directory for HLS. If it ends in a slash, the host adds a stream key, which for HLS names a subdirectory. Empty disables streaming."`
+	MaxStreams   int      `toml:"max_streams" doc:"Maximum number of concurrent streams on this node. Each encodes 720p video."`
+}
+
+// validate names an entry by its position, because a target may contain a stream key.
+func (s Streaming) validate(wrong func(key, format string, args ...any)) {
+	const key = "streaming.destinations"
+	names := map[string]bool{}
+	for i, entry := range s.Destinations {
+		name, target, _ := strings.Cut(entry, "=")
+		u, err := url.Parse(target)
+		isRTMP := err == nil && (strings.HasPrefix(target, "rtmp://") || strings.HasPrefix(target, "rtmps://")) && u.Hostname() != "" && u.Path != ""
+		switch {
+		case name == "" || len(name) > 64 || strings.Contains(name, "://") || target == "":
+			wrong(key, "entry %d: want NAME=TARGET, with a name of at most 64 bytes", i+1)
+		case names[name]:
+			wrong(key, "entry %d: the name %q is repeated", i+1, name)
+		case isRTMP && strings.ContainsFunc(target, unicode.IsSpace), !isRTMP && (!strings.HasPrefix(target, "/") || strings.Contains(target, "%")):
+			wrong(key, "entry %d: want rtmp://HOST/PATH, rtmps://HOST/PATH or the absolute path of a directory, without %% in a path or spaces in a URL", i+1)
+		}
+		names[name] = true
+	}
+	if s.MaxStreams < 0 {
+		wrong("streaming.max_streams", "%d: want 0 or more", s.MaxStreams)
+	}
+}
