@@ -1,19 +1,21 @@
 // A meeting in Chromium that its host has recorded: what everybody sees, and what is on disk afterwards.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { chromium, link, pausesOf, pauseWithin, pictures, Server, until } from './lab.mjs'
-import { selected } from './suites.mjs'
+import { selected, unless } from './suites.mjs'
 
-const server = new Server('[recording]\nenabled = true\n')
+const hls = mkdtempSync(join(tmpdir(), 'sotto-hls-'))
+const server = new Server(`[recording]\nenabled = true\n[streaming]\ndestinations = ["Intranet=${hls}/"]\n`)
 const fps = 12
 let cr
 let room
 let ann // the host
 let ben
-let recorded // the manifest
+let recorded // the manifest of the second recording
 const mark = (p) => p.do(() => {
   const m = document.querySelector('.recording-mark')
   return m !== null && !m.hidden && m.getBoundingClientRect().width > 0
@@ -29,6 +31,7 @@ before(async () => {
 after(async () => {
   await cr?.close()
   await server.stop()
+  rmSync(hls, { recursive: true })
 })
 
 /** Begins the recording, or ends it. */
@@ -83,7 +86,6 @@ test('the files play, and audio and video are placed by sender reports', { timeo
     const read = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8'))
     return read.state === 'finished' && read
   })
-  recorded = manifest
   for (const p of [ann, ben]) {
     const { name } = p
     const tracks = manifest.tracks.filter((t) => t.name === name)
@@ -107,7 +109,7 @@ test('the files play, and audio and video are placed by sender reports', { timeo
 
 /** Clicks a control of the recordings dialog and returns the path of the file that the browser saves. */
 async function download(p, action) {
-  const [file] = await Promise.all([p.page.waitForEvent('download', { timeout: 200_000 }), p.page.click(`[data-dialog=recordings] [data-action=${action}]`)])
+  const [file] = await Promise.all([p.page.waitForEvent('download', { timeout: 200_000 }), p.page.click(`.recordings li:first-child [data-action=${action}]`)])
   const path = join(server.data, file.suggestedFilename())
   await file.saveAs(path)
   return path
@@ -123,6 +125,12 @@ function measureTone(path, hz) {
 test('the host downloads a video with every tone and the right duration', { timeout: 240_000 }, async () => {
   await ben.page.click('.controls [data-action=more]')
   assert.equal(await ben.page.locator('.menu [data-action=recordings]').count(), 0)
+  await record(ann) // a short one, because the export has the lowest priority
+  const readLatest = () => JSON.parse(readFileSync(join(server.data, 'recordings', readdirSync(join(server.data, 'recordings')).sort()[1], 'manifest.json'), 'utf8'))
+  await until('the recording starts', () => mark(ann))
+  await until('every track has media', () => readLatest().tracks.filter((t) => t.files.some((f) => f.duration_seconds > 1.5)).length >= 4)
+  await record(ann)
+  recorded = await until('the recording ends', () => readLatest().state === 'finished' && readLatest())
   await ben.page.close()
   await ann.page.click('.controls [data-action=more]')
   await ann.page.click('.menu [data-action=recordings]')
@@ -135,6 +143,27 @@ test('the host downloads a video with every tone and the right duration', { time
   const noise = measureTone(video, 2900)
   for (const hz of [523, 784]) assert.ok(measureTone(video, hz) > Math.max(-50, noise + 20), `${hz} Hz is at ${measureTone(video, hz)} dB, noise at ${noise} dB`)
   spawnSync('ffmpeg', ['-y', '-sseof', '-2', '-i', video, '-frames:v', '1', join(pictures, 'recording-video.png')])
+})
+
+test('the host streams the meeting as HLS', { timeout: 120_000, skip: unless('browsers') }, async () => {
+  await ann.page.click('[data-dialog=recordings] [data-action=close]')
+  await ann.page.click('.controls [data-action=more]')
+  await ann.page.click('.menu [data-action=stream]')
+  await ann.page.fill('#stream-key', 'town-hall')
+  await ann.page.screenshot({ path: join(pictures, 'stream.png') })
+  await ann.page.click('[data-action=toggle-stream]')
+  await ann.page.waitForSelector('[data-stream=live]', { timeout: 60_000 })
+  assert.equal(await ann.page.locator('.recording-mark.broadcast').isVisible(), true)
+  const playlist = join(hls, 'town-hall', 'index.m3u8')
+  await until('a segment has Ann’s tone and camera', () => {
+    const name = existsSync(playlist) && readFileSync(playlist, 'utf8').trim().split('\n').at(-1)
+    if (!name) return false
+    const segment = join(hls, 'town-hall', name)
+    const { stdout: [r, g, b] } = spawnSync('ffmpeg', ['-i', segment, '-frames:v', '1', '-s', '1x1', '-pix_fmt', 'rgb24', '-f', 'rawvideo', '-'])
+    return measureTone(segment, 523) > -50 && Math.max(r, g, b) - Math.min(r, g, b) > 15
+  }, 60_000)
+  await ann.page.click('[data-action=toggle-stream]')
+  await ann.page.waitForSelector('.recording-mark.broadcast', { state: 'hidden' })
 })
 
 test('the start page offers the recording after the meeting', { timeout: 60_000 }, async () => {

@@ -25,7 +25,7 @@ export const suites = {
     'compat.test.mjs',
   ],
   // make acceptance
-  browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs'],
+  browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs'],
   cluster: ['cluster.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],

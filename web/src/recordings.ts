@@ -1,6 +1,6 @@
 // The HTTP calls for the stored recordings of the rooms that this browser hosts.
 
-import { post } from './api';
+import { Failure, post } from './api';
 import { allHostTokens, hostToken } from './settings';
 
 export interface Recording {
@@ -35,4 +35,15 @@ export async function listRecordings(room: string): Promise<RecordingList> {
 /** Asks the server to make the video. */
 export function prepareVideo({ id, room }: Recording): Promise<Recording> {
   return post<Recording>(`/api/v1/recordings/${encodeURIComponent(id)}/video`, { hostToken: hostToken(room) });
+}
+
+/**
+ * Has the browser save a file. The HEAD request finds a failure that the browser would not explain.
+ * It also opens the connection for the download, which by itself would not get the page's exception
+ * for a self-signed certificate.
+ */
+export async function saveFile(url: string): Promise<void> {
+  const response = await fetch(url, { method: 'HEAD' }).catch(() => null);
+  if (!response?.ok) throw new Failure(response ? 'unavailable' : 'network');
+  Object.assign(document.createElement('a'), { href: url, download: '' }).click();
 }

@@ -12,7 +12,7 @@ import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Kn
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
 export type Panel = '' | 'people' | 'chat';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'encryption';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */

@@ -19,6 +19,7 @@ import { askToLeave } from './leave';
 import { menuFor } from './menu';
 import type { Entry, Item } from './menu';
 import { layoutEntries, selfEntries } from './person';
+import { canStream } from './stream';
 import type { View } from './view';
 
 // What one says without a word. By their numbers: which they are is not text.
@@ -105,6 +106,7 @@ export function controlsView(app: App, stage: { aside(): void }): View {
       entries.push(null, item('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
     }
     if (canRecord && hostToken(app.state.room)) entries.push(item('recordings', 'play', t('recordings.title'), () => app.dialog('recordings')));
+    if (role === 'host' && canStream() && hostToken(app.state.room)) entries.push(item('stream', 'broadcast', t('stream.title'), () => app.dialog('stream')));
     if (role === 'host') entries.push(null, ...hostEntries(app, app.state), item('breakouts', 'tiles', t('breakout.title'), () => app.dialog('breakouts')));
     const languages = captionLanguages(app.state);
     if (languages.length > 0) {

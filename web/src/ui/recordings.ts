@@ -4,7 +4,7 @@ import { failureOf } from '../api';
 import type { App } from '../app';
 import { amount, duration, language, raw, t } from '../i18n';
 import type { Text } from '../i18n';
-import { listRecordings, prepareVideo } from '../recordings';
+import { listRecordings, prepareVideo, saveFile } from '../recordings';
 import type { Recording, RecordingList } from '../recordings';
 import { dialog } from './dialog';
 import { h, setChildren, setText } from './dom';
@@ -45,12 +45,13 @@ export function recordingsView(app: App): View {
       problem.show(failureOf(e).code);
     }
   };
+  const save = (url: string) => void saveFile(url).catch((e: unknown) => app.problem(failureOf(e).code));
   const draw = ({ recordings, partial }: RecordingList) => {
     setChildren(list, recordings.map((recording) => {
-      const row = rows.get(recording.id) ?? recordingRow((current) => void request(current));
+      const row = rows.get(recording.id) ?? recordingRow((current) => void request(current), save);
       rows.set(recording.id, row);
       row.update(recording);
-      if (recording.video.state === 'ready' && wanted.delete(recording.id)) h('a', { href: recording.videoUrl, download: '' }).click();
+      if (recording.video.state === 'ready' && wanted.delete(recording.id)) save(recording.videoUrl);
       return row.element;
     }));
     list.hidden = recordings.length === 0;
@@ -87,7 +88,7 @@ interface Row {
   update(recording: Recording): void;
 }
 
-function recordingRow(download: (recording: Recording) => void): Row {
+function recordingRow(download: (recording: Recording) => void, save: (url: string) => void): Row {
   let current: Recording;
   const title = h('strong');
   const details = h('span', { class: 'help' });
@@ -95,7 +96,7 @@ function recordingRow(download: (recording: Recording) => void): Row {
   const spinner = h('span', { class: 'spinner' });
   const label = h('span');
   const video = h('button', { class: 'button small primary', type: 'button', data: { action: 'download-video' }, on: { click: () => download(current) } }, spinner, label);
-  const archive = h('a', { class: 'button small', download: '', data: { action: 'download-tracks' } }, t('recordings.tracks'));
+  const archive = h('button', { class: 'button small', type: 'button', data: { action: 'download-tracks' }, on: { click: () => save(current.archiveUrl) } }, t('recordings.tracks'));
   return {
     element: h('li', {}, h('div', {}, title, details), note, h('div', { class: 'row' }, video, archive)),
     update(recording) {
@@ -110,7 +111,6 @@ function recordingRow(download: (recording: Recording) => void): Row {
       spinner.hidden = !video.disabled;
       setText(label, t(video.disabled ? 'recordings.preparing' : state === 'failed' ? 'over.retry' : 'recordings.video'));
       archive.hidden = recording.running;
-      archive.href = recording.archiveUrl;
     },
   };
 }

@@ -17,6 +17,7 @@ import { recordingsView } from './recordings';
 import { scheduleView } from './schedule';
 import { settingsView } from './settings';
 import { startView } from './start';
+import { streamView } from './stream';
 import type { View } from './view';
 
 const screens: Record<State['screen'], (app: App) => View> = {
@@ -41,7 +42,8 @@ export function mount(app: App, body: HTMLElement): void {
       }
       document.documentElement.lang = language();
       screen = screens[s.screen](app);
-      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app), recordingsView(app)];
+      dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app),
+        recordingsView(app), streamView(app)];
       body.prepend(screen.element, ...dialogs.map((view) => view.element));
     }
     screen?.update(s);
