@@ -26,9 +26,11 @@ export interface RecordingList {
   partial?: boolean;
 }
 
+const maxHostTokens = 64; // of one request
+
 /** Lists the recordings of one room, or of all hosted rooms if room is empty. */
 export async function listRecordings(room: string): Promise<RecordingList> {
-  const hostTokens = room ? [hostToken(room) ?? ''].filter(Boolean) : allHostTokens();
+  const hostTokens = room ? [hostToken(room) ?? ''].filter(Boolean) : allHostTokens().slice(0, maxHostTokens);
   return hostTokens.length > 0 ? post<RecordingList>('/api/v1/recordings', { hostTokens }) : { recordings: [] };
 }
 

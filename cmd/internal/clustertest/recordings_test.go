@@ -63,7 +63,7 @@ func TestRecordingAndStreamSpanNodes(t *testing.T) {
 	ctl(t, first, "stream", "stop", m.Room)
 
 	var list struct{ Recordings []admin.StoredRecording }
-	check(t, third.Admin(bounded(t), http.MethodGet, "/admin/v1/recordings", nil, &list))
+	check(t, third.Admin(bounded(t), http.MethodGet, "/recordings", nil, &list))
 	if len(list.Recordings) != 1 || len(list.Recordings[0].Parts) != 2 || list.Recordings[0].Incomplete {
 		t.Fatalf("%+v", list)
 	}

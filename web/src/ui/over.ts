@@ -24,6 +24,7 @@ export function overView(app: App): View {
   const { over, problem, room } = app.state;
   const { glyph, again } = looks[over];
   const text = over === 'failed' ? errorText(problem) : null;
+  const recordings = recordingsButton(app);
   const element = h('div', { class: 'page over' },
     pageHead(app, corner(app)),
     h('main', { class: 'over-body' },
@@ -32,7 +33,7 @@ export function overView(app: App): View {
       text ? h('p', {}, text.message, h('br'), text.hint) : h('p', {}, t(`over.${over}.text` as Key)),
       h('div', { class: 'row center' },
         again !== '' && h('button', { class: 'button primary', type: 'button', data: { action: 'again' }, on: { click: () => void app.preview(room) } }, t(again)),
-        recordingsButton(app),
+        recordings.element,
         h('button', { class: 'button', type: 'button', data: { action: 'home' }, on: { click: () => app.goHome() } }, t('over.home')))));
-  return { element, update: () => undefined };
+  return { element, update: (s) => recordings.update(s) };
 }

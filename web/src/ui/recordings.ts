@@ -6,6 +6,7 @@ import { amount, duration, language, raw, t } from '../i18n';
 import type { Text } from '../i18n';
 import { listRecordings, prepareVideo, saveFile } from '../recordings';
 import type { Recording, RecordingList } from '../recordings';
+import { allHostTokens } from '../settings';
 import { dialog } from './dialog';
 import { h, setChildren, setText } from './dom';
 import { icon } from './icons';
@@ -18,11 +19,18 @@ const refreshMs = 2000;
 const roomInView = ({ state }: App): string => (state.screen === 'start' ? '' : state.room);
 
 /** A button that appears once the server has listed a recording. */
-export function recordingsButton(app: App): HTMLElement {
+export function recordingsButton(app: App): View {
   const button = h('button', { class: 'button', type: 'button', hidden: true, data: { action: 'recordings' }, on: { click: () => app.dialog('recordings') } },
     icon('record'), h('span', {}, t('recordings.title')));
-  listRecordings(roomInView(app)).then(({ recordings }) => { button.hidden = recordings.length === 0; }, () => undefined);
-  return button;
+  let asked = -1; // number of host tokens, which grows when an account's scheduled meetings arrive
+  return {
+    element: button,
+    update() {
+      if (asked === allHostTokens().length) return;
+      asked = allHostTokens().length;
+      listRecordings(roomInView(app)).then(({ recordings }) => { button.hidden = recordings.length === 0; }, () => undefined);
+    },
+  };
 }
 
 export function recordingsView(app: App): View {

@@ -33,6 +33,7 @@ export function startView(app: App): View {
     link.toggleAttribute('aria-invalid', is);
   };
 
+  const recordings = recordingsButton(app);
   const coming = plansView(app);
   const point = (glyph: Icon, key: Key) => h('li', {}, icon(glyph), h('span', {}, t(key)));
   const points = h('ul', { class: 'points' }, point('link', 'start.point.link'), point('home', 'start.point.yours'), point('sound', 'start.point.clear'));
@@ -44,7 +45,7 @@ export function startView(app: App): View {
         h('h1', {}, t('app.tagline')),
         h('p', { class: 'lead' }, t('app.lead')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); void app.meetings.start(owner.value()); } } },
-          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), recordingsButton(app), problem.element),
+          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), recordings.element, problem.element),
         h('p', { class: 'divider' }, t('start.or')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); setBad(!app.meetings.goTo(link.value)); } } },
           h('div', { class: 'join-row' }, link, h('button', { class: 'button', type: 'submit', data: { action: 'go' } }, t('start.join'))),
@@ -58,6 +59,7 @@ export function startView(app: App): View {
       mine.hidden = !nameField.hidden;
       owner.update(s);
       coming.update(s);
+      recordings.update(s);
       points.hidden = !coming.element.hidden; // who comes back knows them
       if (name.value !== s.name) name.value = s.name;
       create.disabled = s.busy !== '';
