@@ -39,9 +39,11 @@ func (v *pictures) splitOnResize(p *container.Picture, at int64) error {
 	v.describe()
 	listFile(c.track, old)
 	v.entry = &FileEntry{Codec: old.Codec, OffsetSeconds: old.OffsetSeconds + seconds(at-c.start)}
-	if v.entry.OffsetSeconds < leadInSeconds && p.Width > old.Width && p.Height > old.Height && len(c.track.Files) == 1 {
+	files := len(c.track.Files)
+	isLeadIn := v.entry.OffsetSeconds < leadInSeconds && p.Width > old.Width && p.Height > old.Height && files == 1
+	if isLeadIn || old.DurationSeconds == 0 { // a single frame does not play
 		v.d.remove()
-		c.track.Files = slices.Delete(c.track.Files, 0, 1)
+		c.track.Files = slices.Delete(c.track.Files, files-1, files)
 	} else {
 		v.d.close()
 		v.d.names, c.bytes = nil, c.bytes+old.Bytes

@@ -98,7 +98,7 @@ test('the files play, and audio and video are placed by sender reports', { timeo
         assert.equal(out.stderr, '', f.name)
         const { streams: [stream], format } = JSON.parse(out.stdout)
         assert.ok(Number(stream.nb_read_frames) > (t.files.length > 1 ? 0 : 20), `${f.name}: ${stream.nb_read_frames} frames`)
-        assert.ok(Math.abs(Number(format.duration) - f.duration_seconds) < 0.1, `${f.name} lasts ${format.duration}, ${f.duration_seconds} by the manifest`)
+        assert.ok(Math.abs(Number(format.duration ?? 0) - f.duration_seconds) < 0.1, `${f.name} lasts ${format.duration}, ${f.duration_seconds} by the manifest`)
       }
     }
     const ends = tracks.map((t) => t.offset_seconds + t.files.at(-1).offset_seconds + t.files.at(-1).duration_seconds)
