@@ -52,6 +52,7 @@ func checkNoRejoin(t *testing.T, participants ...*probe.Participant) {
 
 // A meeting cascaded over two nodes delivers every track, and survives the loss and return of the
 // trunk.
+// C15: one meeting on the nodes of two regions.
 func TestCascadeSurvivesTrunkOutage(t *testing.T) {
 	lab := startRegions(t, 2)
 	owner, edge := lab.Nodes[0], lab.Nodes[1]

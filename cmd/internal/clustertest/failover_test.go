@@ -63,7 +63,7 @@ func restartNode(t *testing.T, lab *clusterlab.Lab, n *clusterlab.Node) {
 	check(t, lab.WaitForMembers(bounded(t), lab.Nodes...))
 }
 
-// N2: each node is drained and restarted while it owns the meeting.
+// C15: each node is drained and restarted while it owns the meeting.
 func TestRollingUpgradeDropsNoMeeting(t *testing.T) {
 	lab := startLab(t, clusterlab.Config{})
 	m := startMeeting(t, lab, 2, withE2EE)

@@ -312,6 +312,7 @@ func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 	}
 }
 
+// AV8, C15: meetings are placed by load.
 func TestOverloadRefusesOnlyNewMeetings(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	lab := startLab(t, clusterlab.Config{Nodes: 2, TOML: "media = {max_sessions = 10}"})
