@@ -287,7 +287,9 @@ var rejections = []string{"Decrypt packet failed", "Failed to decode", "invalid 
 
 func (d delegate) Write(line []byte) (int, error) {
 	_, text, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
-	if slices.ContainsFunc(rejections, func(r string) bool { return strings.Contains(text, r) }) {
+	// A member that gives up a probe closes its stream unused, which memberlist takes for a wrong label.
+	unused := strings.Contains(text, `stream with unacceptable label ""`)
+	if !unused && slices.ContainsFunc(rejections, func(r string) bool { return strings.Contains(text, r) }) {
 		d.m.dropMalformed(text)
 	} else {
 		d.m.cfg.Log.Debug("gossip", "detail", text)
