@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/mediatest"
 	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -105,6 +106,20 @@ func TestStandaloneConnector(t *testing.T) {
 	if len(recordings) != 2 || packets <= 100 {
 		t.Errorf("%d packets in %q", packets, recordings)
 	}
+	want := []string{"escrow.create by recorder", "escrow.create by recorder", "key.release by ediscovery", "key.release by ediscovery"}
+	if suite.Selected(suite.Media) { // one video of both parts
+		video := filepath.Join(t.TempDir(), "meeting.mp4")
+		if out, err := sotto.run("recording", "export", recordings[0], video); err == nil || !strings.Contains(out, "-service") {
+			t.Errorf("without keys: %s", out)
+		}
+		if out, err := sotto.run("recording", "export", recordings[0], video, "-data", dir, "-service", "ediscovery", "-key-file", exportKey); err != nil || strings.Contains(out, "warning") {
+			t.Errorf("with keys: %s", out)
+		}
+		if files := must(filepath.Glob(filepath.Join(filepath.Dir(video), "*")))(t); !slices.Equal(files, []string{video}) {
+			t.Errorf("the export left %q", files)
+		}
+		want = append(want, want[2:]...)
+	}
 
 	s.stop()
 	db := must(store.Open(t.Context(), datadir.KMSStore(datadir.KMS(dir), "")))(t)
@@ -118,7 +133,7 @@ func TestStandaloneConnector(t *testing.T) {
 			}
 		}
 		return err
-	}); err != nil || !slices.Equal(events, []string{"escrow.create by recorder", "escrow.create by recorder", "key.release by ediscovery", "key.release by ediscovery"}) {
+	}); err != nil || !slices.Equal(events, want) {
 		t.Errorf("audit log: %q, %v", events, err)
 	}
 }

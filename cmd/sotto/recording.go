@@ -54,7 +54,7 @@ func (c recordingServe) Run(env environment) error {
 type recordingExport struct {
 	location
 	Recording string `arg:"" type:"existingdir" help:"Directory of the recording. Its other parts are found beside it."`
-	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create for meeting.mp4 and, with -service, for the decrypted files of this part."`
+	Output    string `arg:"" help:"File to create, if the name ends in .mp4. Otherwise a directory to create: with -service for the decrypted tracks of this part, and without it for meeting.mp4."`
 	Layout    string `default:"grid" enum:"grid,speaker" help:"Layout of the cameras: grid or speaker. A shared screen always takes the main area."`
 	MaxBytes  int64  `help:"Fail if the video reaches this size (default: no limit)." placeholder:"N"`
 	Service   string `and:"account" help:"Name of the KMS service account to decrypt as. Only an end-to-end encrypted recording needs one." placeholder:"NAME"`
@@ -80,9 +80,10 @@ func (c recordingExport) Run(env environment) error {
 		keys = client
 	}
 	if !strings.EqualFold(filepath.Ext(c.Output), ".mp4") {
-		if x.Output = filepath.Join(c.Output, "meeting.mp4"); keys != nil {
-			return c.exportTracks(ctx, env, keys, x)
+		if keys != nil {
+			return c.exportTracks(ctx, env, keys, x.Warn)
 		}
+		x.Output = filepath.Join(c.Output, "meeting.mp4")
 		if err := os.Mkdir(c.Output, 0o700); err != nil {
 			return err
 		}
@@ -95,28 +96,19 @@ func (c recordingExport) Run(env environment) error {
 	return err
 }
 
-// exportTracks decrypts one part into the output directory, and adds its video if possible.
-func (c recordingExport) exportTracks(ctx context.Context, env environment, keys recorder.KeySource, x compose.Export) error {
+// exportTracks decrypts one part into the output directory.
+func (c recordingExport) exportTracks(ctx context.Context, env environment, keys recorder.KeySource, warn func(error)) error {
 	manifest, err := recorder.Export(ctx, keys, c.Recording, c.Output)
 	if err != nil {
 		return err
 	}
-	recorder.ReportUndecrypted(manifest, x.Warn)
+	recorder.ReportUndecrypted(manifest, warn)
 	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "FILE\tPARTICIPANT\tSOURCE\tSECONDS")
 	for _, t := range manifest.Tracks {
 		for _, f := range t.Files {
 			fmt.Fprintf(w, "%s\t%q\t%s\t%.1f\n", filepath.Join(c.Output, f.Name), t.Name, t.Source, f.DurationSeconds)
 		}
-	}
-	ffmpeg, err := compose.FindFFmpeg(ctx)
-	if x.Parts = []string{c.Output}; err == nil {
-		_, err = ffmpeg.Export(ctx, x)
-	}
-	if err != nil {
-		x.Warn(fmt.Errorf("no video was made: %w", err))
-	} else {
-		fmt.Fprintf(w, "%s\t\"\"\tmeeting\t%.1f\n", x.Output, manifest.Duration().Seconds())
 	}
 	return w.Flush()
 }

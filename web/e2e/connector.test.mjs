@@ -144,7 +144,8 @@ test('the node has ciphertext, and only an approved service exports it', { timeo
   assert.deepEqual({ status, stderr }, { status: 0, stderr: '' })
   const { tracks } = readManifest(file('export'))
   assert.equal(tracks.length, 4)
-  for (const { name, kind, files: [{ name: exported }] } of tracks) {
+  for (const { name, kind, files } of tracks) {
+    const exported = files.toSorted((a, b) => b.duration_seconds - a.duration_seconds)[0].name // a camera has one per resolution
     const path = file('export', exported)
     const probe = spawnSync('ffprobe', ['-v', 'error', '-count_frames', '-show_streams', '-of', 'json', path], { encoding: 'utf8' })
     assert.equal(probe.stderr, '', exported)

@@ -122,13 +122,13 @@ function measureTone(path, hz) {
   return Number(/mean_volume: (\S+) dB/.exec(stderr)[1])
 }
 
-test('the host downloads a video with every tone and the right duration', { timeout: 240_000 }, async () => {
+test('the host downloads a video with every tone and the right duration', { timeout: 240_000 }, async (t) => {
   await ben.page.click('.controls [data-action=more]')
   assert.equal(await ben.page.locator('.menu [data-action=recordings]').count(), 0)
   await record(ann) // a short one, because the export has the lowest priority
   const readLatest = () => JSON.parse(readFileSync(join(server.data, 'recordings', readdirSync(join(server.data, 'recordings')).sort()[1], 'manifest.json'), 'utf8'))
   await until('the recording starts', () => mark(ann))
-  await until('every track has media', () => readLatest().tracks.filter((t) => t.files.some((f) => f.duration_seconds > 1.5)).length >= 4)
+  await until('every track has media', () => readLatest().tracks.filter((track) => track.files.some((f) => f.duration_seconds > 1.5)).length >= 4)
   await record(ann)
   recorded = await until('the recording ends', () => readLatest().state === 'finished' && readLatest())
   await ben.page.close()
@@ -141,7 +141,13 @@ test('the host downloads a video with every tone and the right duration', { time
   const seconds = (Date.parse(recorded.ended_at) - Date.parse(recorded.started_at)) / 1000
   assert.ok(Math.abs(format.duration - seconds) < 0.15, `the video lasts ${format.duration} s, the recording ${seconds} s`)
   const noise = measureTone(video, 2900)
-  for (const hz of [523, 784]) assert.ok(measureTone(video, hz) > Math.max(-50, noise + 20), `${hz} Hz is at ${measureTone(video, hz)} dB, noise at ${noise} dB`)
+  for (const [name, hz] of [['Ann', 523], ['Ben', 784]]) {
+    const [file] = recorded.tracks.find((track) => track.name === name && track.kind === 'audio').files
+    const sent = measureTone(join(server.data, 'recordings', recorded.id, file.name), hz) + 10 * Math.log10(file.duration_seconds / seconds)
+    const mixed = measureTone(video, hz)
+    t.diagnostic(`${hz} Hz: ${mixed} dB in the video, ${sent.toFixed(1)} dB in its track; noise ${noise} dB`)
+    assert.ok(Math.abs(mixed - sent) < 3 && mixed > noise + 15, `${name}'s tone is not in the video`)
+  }
   spawnSync('ffmpeg', ['-y', '-sseof', '-2', '-i', video, '-frames:v', '1', join(pictures, 'recording-video.png')])
 })
 
