@@ -85,6 +85,9 @@ func (v recordingDownload) Run(c *ctlCommand, env environment) error {
 			fmt.Fprintf(env.err, "There is no video: %s. Downloading the tracks.\n", reason)
 		}
 	}
+	if r.Encrypted && format == admin.RecordingVideo {
+		fmt.Fprintln(env.err, "warning: the video lacks the tracks that are encrypted or unreadable")
+	}
 	if r.Incomplete {
 		fmt.Fprintln(env.err, "warning: a part of the recording was deleted or is on an unreachable node")
 	}

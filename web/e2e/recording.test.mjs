@@ -122,7 +122,7 @@ function measureTone(path, hz) {
   return Number(/mean_volume: (\S+) dB/.exec(stderr)[1])
 }
 
-test('the host downloads a video with every tone and the right duration', { timeout: 240_000 }, async (t) => {
+test('the host downloads a video with every tone and the right duration (C8)', { timeout: 240_000 }, async (t) => {
   await ben.page.click('.controls [data-action=more]')
   assert.equal(await ben.page.locator('.menu [data-action=recordings]').count(), 0)
   await record(ann) // a short one, because the export has the lowest priority

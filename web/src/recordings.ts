@@ -10,6 +10,8 @@ export interface Recording {
   seconds: number;
   bytes: number;
   running: boolean;
+  /** At least one track is encrypted or unreadable. */
+  encrypted: boolean;
   incomplete: boolean;
   video: {
     state: 'none' | 'preparing' | 'ready' | 'failed' | 'unavailable';

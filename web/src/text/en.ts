@@ -446,6 +446,7 @@ export const en = {
   'recordings.tracks': 'Separate tracks (ZIP)',
   'recordings.preparing': 'Preparing…',
   'recordings.wait': 'The server is making the video. This can take as long as the recording, and continues if you leave.',
+  'recordings.unreadable': 'The video lacks audio or video that reached the server encrypted or unreadable.',
   'recordings.incomplete': 'Part of this recording was deleted or is on an unreachable server.',
   'recordings.reason.running': 'Recording now. You can download it once it has stopped.',
   'recordings.reason.encrypted': 'This recording is end-to-end encrypted, so the server cannot make a video. Your administrator can decrypt the tracks with an approved account.',

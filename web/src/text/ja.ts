@@ -448,6 +448,7 @@ export const ja: Record<Key, string> = {
   'recordings.tracks': '個別のトラック（ZIP）',
   'recordings.preparing': '作成中…',
   'recordings.wait': 'サーバーで動画を作成しています。録画と同じくらいの時間がかかることがあります。ページを閉じても作成は続きます。',
+  'recordings.unreadable': '暗号化されたまま届いた、または読み取れなかった音声や映像は、動画に含まれません。',
   'recordings.incomplete': 'この録画の一部は、削除されたか、接続できないサーバーにあります。',
   'recordings.reason.running': '録画中です。停止するとダウンロードできます。',
   'recordings.reason.encrypted': 'この録画はエンドツーエンドで暗号化されているため、サーバーでは動画を作成できません。承認されたアカウントを持つ管理者がトラックを復号できます。',

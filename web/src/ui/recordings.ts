@@ -123,7 +123,10 @@ function recordingRow(download: (recording: Recording) => void, save: (url: stri
   };
 }
 
-function explain({ video: { state, reason }, incomplete }: Recording): Text {
-  const notes = [reason && t(`recordings.reason.${reason}`), state === 'preparing' && t('recordings.wait'), incomplete && t('recordings.incomplete')];
+function explain({ video: { state, reason }, encrypted, incomplete }: Recording): Text {
+  const notes = [
+    reason && t(`recordings.reason.${reason}`), state === 'preparing' && t('recordings.wait'),
+    encrypted && !reason && t('recordings.unreadable'), incomplete && t('recordings.incomplete'),
+  ];
   return raw(notes.filter(Boolean).join(' '));
 }

@@ -95,6 +95,7 @@ func export(t *testing.T, layout Layout, parts ...string) (o output, warnings []
 	return decodeOutput(t, "file:"+x.Output), warnings
 }
 
+// Row C8: the composed video has each track at its time.
 func TestExportKeepsSync(t *testing.T) {
 	suite.Require(t, suite.Media)
 	const ben = `Ben',drawtext=text=%{eif\:1\:d};[x] -y 山田`
