@@ -1,6 +1,7 @@
 package turntest
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pion/dtls/v3"
 	"github.com/pion/stun/v4"
 
 	"github.com/sotto-edge/sotto/internal/suite"
@@ -172,7 +174,12 @@ func TestLargeDatagrams(t *testing.T) {
 				address := netip.MustParseAddrPort(unbound.peer.LocalAddr().String())
 				sizes := []int{1600, 1601, 2000, 2003, 2004, 2035, 2036, 2044, 2100, 9001, 65000}
 				if strings.HasSuffix(via[1], ":8443") {
-					sizes = sizes[:3]
+					sizes = sizes[:3] // the media port drops what exceeds its buffers
+					c.SendOnChannel(0x4000, strings.Repeat("x", 3000))
+					c.exchange("next")
+					if !regexp.MustCompile(`(?m)^sotto_sfu_(socket_truncated|shards_beside_drops)_total\S* 1$`).MatchString(l.metrics()) {
+						t.Error("the oversized datagram was not counted")
+					}
 				}
 				for _, size := range sizes {
 					payload := strings.Repeat("0123456", size)[:size]
@@ -191,6 +198,23 @@ func TestLargeDatagrams(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLargeDatagramsOverDTLS(t *testing.T) {
+	suite.Require(t, suite.TURN)
+	l := newLab(t)
+	l.serve("large-datagram")
+	to := net.UDPAddrFromAddrPort(netip.MustParseAddrPort(serverIP + ":5349"))
+	conn := must(dtls.ClientWithOptions(l.listenUDP(l.clients, clientIP+":0"), to, dtls.WithInsecureSkipVerify(true)))(t)
+	c := boundChannel{Client: NewClient(t, conn, "ann"), peer: l.listenUDP(l.clients, peerAt(5000).String())}
+	c.stream = bufio.NewReaderSize(conn, 8192) // for a whole record
+	c.to = c.Allocate(UDP).Relayed
+	c.Expect(0, stun.MethodChannelBind, Channel(0x4000), peerAt(5000))
+	for _, size := range []int{2100, 5001, 8000} {
+		c.exchange(strings.Repeat("d", size))
+	}
+	c.SendOnChannel(0x4000, strings.Repeat("x", 9000))
+	c.exchange("next")
 }
 
 func TestHostFirewall(t *testing.T) {
