@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// C10: the host role is handed over, and the new host ends the meeting.
 func TestHandOverAndEndMeeting(t *testing.T) {
 	t.Parallel()
 	m := newMeeting(t)
@@ -23,7 +24,7 @@ func TestHandOverAndEndMeeting(t *testing.T) {
 	must(t, "hand over", func(ctx context.Context) error { return client.HandOverAndLeave(ctx, host.Client, next.Participant()) })
 	event[*wire.Left](next, nil)
 	must(t, "end the meeting", func(ctx context.Context) error { return client.EndMeeting(ctx, next.Client) })
-	receive(t, "the end of the guest's session", guest.Done())
+	eventually(t, "the end of the guest's session", func() bool { return guest.Err() != nil })
 	if err := guest.Err(); !errors.Is(err, client.ErrEnded) || !errors.Is(err, client.ErrRemoved) {
 		t.Errorf("the guest ended with %v", err)
 	}

@@ -149,6 +149,9 @@ func combineEnds(closed, aborted error) error {
 	if aborted != nil && errors.Is(closed, ErrClosed) { // the client sent leave in order to rejoin
 		return aborted
 	}
+	if errors.Is(aborted, ErrEnded) { // the close code is that of any removal
+		return aborted
+	}
 	return cmp.Or(closed, aborted)
 }
 
