@@ -2,10 +2,12 @@ package signaling
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
+// C10: ending a meeting disconnects everybody, and the next one starts afresh.
 func TestEndMeeting(t *testing.T) {
 	w := newWorld(t, nil)
 	host, cohost, guest := w.member("Host", true), w.member("Cohost", false), w.member("Guest", false)
@@ -42,4 +44,16 @@ func TestEndMeeting(t *testing.T) {
 	if lines := must[*wire.HistoryOK](next, &wire.History{}).Lines; len(lines) != 0 || len(next.join.Roster) != 1 || len(next.join.Breakouts.Rooms) != 0 {
 		t.Errorf("the next meeting starts with %+v and chat %+v", next.join, lines)
 	}
+}
+
+func TestEndMeetingReleasesTheConnector(t *testing.T) {
+	withConnector(t, func(w *world, host *client, c *stubConnector) {
+		host.admitConnector()
+		must[*wire.EndMeetingOK](host, &wire.EndMeeting{})
+		w.media.EndRecording(w.room, "emptied") // as the SFU does
+		synctest.Wait()
+		if rooms := w.svc.Rooms(); len(rooms) != 0 || !c.closed {
+			w.t.Errorf("rooms %+v, connector %+v", rooms, c)
+		}
+	})
 }

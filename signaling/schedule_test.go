@@ -73,6 +73,7 @@ func createTablesBeforeSchedule(t *testing.T, database, closed string) {
 	}
 }
 
+// C10: a scheduled meeting belongs to its account, on every node.
 func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		database, closed := e.Fresh(t), scheduleRoomIDs.New()

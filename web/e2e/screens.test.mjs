@@ -258,18 +258,21 @@ test('nobody is decoded whom nobody sees', { timeout: 60_000 }, async () => {
   await page.context().close()
 })
 
-test('a picture that is cut off at the edges is asked for as large as it is drawn', { timeout: 60_000 }, async () => {
+test('a cropped video is requested as large as it is drawn, and a portrait video is not cropped', { timeout: 60_000 }, async () => {
   const page = await open(stage, 'nine')
   const asked = () => page.evaluate(() => window.scene.asked.flatMap((r) => (r.type === 'view' ? r.views : [])).findLast((v) => v.track === 'c0'))
   const { width, height } = await until('the first size', asked)
   assert.ok(width > height, `${width}x${height}`)
-  await page.evaluate(() => { // the phone is held upright
-    document.querySelector('.tile[data-participant=p0] video').srcObject = window.lab.moving(360, 640, '')
-  })
+  const play = (...size) => page.evaluate((s) => {
+    document.querySelector('.tile[data-participant=p0] video').srcObject = window.lab.moving(...s, '')
+  }, size)
+  await play(500, 400)
   await until('as wide, and higher', async () => {
     const now = await asked()
-    return now.width === width && Math.abs(now.height - width * 640 / 360) < 32
+    return now.width === width && Math.abs(now.height - width * 400 / 500) < 32
   })
+  await play(360, 640)
+  await until('as high as the tile', async () => (await asked()).height === height)
   await page.context().close()
 })
 
