@@ -230,7 +230,6 @@ func (h *Handler) end(w http.ResponseWriter, r *http.Request) {
 		refuse(w, fromService(err))
 		return
 	}
-	w.Header().Set("Content-Length", "0") // ffmpeg 9 reports an empty chunked body as an error
 	w.WriteHeader(http.StatusOK)
 }
 

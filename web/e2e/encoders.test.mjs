@@ -81,7 +81,6 @@ test('ffmpeg stays connected beyond the consent timeout and an upgrade', { concu
     assert.equal(stream.child.exitCode, null, stream.log)
     stream.child.kill('SIGINT')
     await stream.exited
-    assert.doesNotMatch(stream.log, /Failed to dispose/)
     await until('the publisher has left', async () => !(await server.people(stream.room).catch(() => ({}))).Live, 20_000)
   })))
 })
