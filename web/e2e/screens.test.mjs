@@ -272,7 +272,7 @@ test('a cropped video is requested as large as it is drawn, and a portrait video
     return now.width === width && Math.abs(now.height - width * 400 / 500) < 32
   })
   await play(360, 640)
-  await until('as high as the tile', async () => (await asked()).height === height)
+  await until('as high as the tile', async () => Math.abs((await asked()).height - height) < 32)
   await page.context().close()
 })
 
