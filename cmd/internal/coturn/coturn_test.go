@@ -95,6 +95,8 @@ func TestOptions(t *testing.T) {
 		{"denied-peer-ip=10.0.0.1-10.0.0.6", peers, "[[] [10.0.0.1/32 10.0.0.2/31 10.0.0.4/31 10.0.0.6/32]]", "Sotto refuses 10.0.0.0/8"},
 		{"allowed-peer-ip=10.0.0.0-10.0.0.255\ndenied-peer-ip=10.0.0.7", peers, "[[10.0.0.0/24] []]", ""},
 		{"allow-loopback-peers\ndenied-peer-ip=0.0.0.0-255.255.255.255", peers, "[[::1/128] [0.0.0.0/0]]", ""},
+		{"allowed-peer-ip=127.0.0.1\nallowed-peer-ip=::1", peers, "[[] []]", "in:2: allowed-peer-ip: differs: loopback"},
+		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0] [127.0.0.0/8]]", "allow-loopback-peers"},
 		{"max-bps=1000\nuser-quota=4\nbps-capacity=50000;", limits, "[8000 100000]", "in:1: max-bps: differs"},
 	} {
 		cfg, notes := convert(t, c.in)

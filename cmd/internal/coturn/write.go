@@ -192,14 +192,24 @@ func (s *settings) writeLimits(d *document) {
 	}
 }
 
+var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
+
 func (s *settings) writePeers(d *document) {
 	// In coturn an allowed range beats every denied one; in Sotto only a wider one.
 	deny := slices.DeleteFunc(slices.Clone(s.deny), func(p netip.Prefix) bool { return covers(s.allow, p) })
-	allow := s.allow
-	if s.flags["allow-loopback-peers"] {
-		for _, p := range []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")} {
-			if !covers(deny, p) {
-				allow = appendNew(allow, p)
+	allow, allowsLoopback := slices.Clone(s.allow), s.flags["allow-loopback-peers"]
+	for _, p := range loopback {
+		if allowsLoopback && !covers(deny, p) {
+			allow = appendNew(allow, p)
+		}
+	}
+	// Without allow-loopback-peers, coturn refuses loopback peers even in an allowed range.
+	if !allowsLoopback && slices.ContainsFunc(loopback, func(p netip.Prefix) bool { return slices.ContainsFunc(allow, p.Overlaps) }) {
+		s.note("allowed-peer-ip", Differs, "loopback addresses are left out, because allow-loopback-peers is not set")
+		allow = slices.DeleteFunc(allow, func(p netip.Prefix) bool { return covers(loopback, p) })
+		for _, p := range loopback {
+			if covers(allow, p) {
+				deny = appendNew(deny, p)
 			}
 		}
 	}
