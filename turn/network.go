@@ -160,11 +160,8 @@ func (n *network) permitsPeer(r *realm, peer told) bool {
 }
 
 // canOffload reports whether datagrams to a peer leave through the relayed socket. It is asked
-// repeatedly, so a channel whose peer allocation has ended never leads to the port's next user.
+// repeatedly, so a channel never outlasts the allocation or the cluster node that permitted its peer.
 func (n *network) canOffload(from *relayed, peer netip.AddrPort) bool {
 	t, peers := n.topology.Load(), from.user.realm.Peers
-	if peer.Addr() != from.told.Addr() && !t.isCluster(peer.Addr()) {
-		return !peers.Media(peer)
-	}
 	return n.relays.find(told{addr: peer}) == nil && t.routeOutside(peers, peer) == routeSocket
 }
