@@ -16,6 +16,9 @@ import (
 	"time"
 )
 
+// maxFramePixels bounds a decoder's memory, because the sender chooses the frame size. It admits 8K.
+const maxFramePixels = 1 << 25
+
 // decoder is an ffmpeg process that decodes one track.
 type decoder struct {
 	cmd        *exec.Cmd
@@ -37,7 +40,7 @@ func (f *FFmpeg) startDecoder(ctx context.Context, input *os.File, format string
 	ctx, d.cancel = context.WithCancel(ctx)
 	d.cmd = f.command(ctx, slices.Concat([]string{
 		"-protocol_whitelist", "pipe", "-threads", "1", "-filter_threads", "1", "-probesize", "32", "-analyzeduration", "1", "-fpsprobesize", "0",
-		"-max_error_rate", "1", "-f", format, "-i", "pipe:0", "-threads", "1",
+		"-max_pixels", strconv.Itoa(maxFramePixels), "-max_error_rate", "1", "-f", format, "-i", "pipe:0", "-threads", "1",
 	}, output)...)
 	d.cmd.Stdin, d.cmd.ExtraFiles, d.cmd.SysProcAttr = input, []*os.File{w}, &syscall.SysProcAttr{Credential: f.user}
 	if d.data, err = d.cmd.StdoutPipe(); err == nil {
