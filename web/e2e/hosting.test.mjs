@@ -7,7 +7,7 @@ import { createServer, request } from 'node:http'
 import { get } from 'node:https'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { chromium, link, pictures, Server, until } from './lab.mjs'
+import { chromium, pictures, Server, until } from './lab.mjs'
 import { selected, unless } from './suites.mjs'
 
 // A blank page of another origin, for the SDK.
@@ -51,8 +51,8 @@ const fetchVerified = (url) => new Promise((resolve, reject) => {
   get(url, { ca: readFileSync(join(server.data, 'tls/cert.pem')) }, async (res) => resolve(Buffer.concat(await res.toArray()).toString())).on('error', reject)
 })
 
-async function createMeeting(name, options = {}) {
-  const host = await cr.person(name, `${server.url}/?lang=en&name=${name}`, { ...camera, ...options })
+async function createMeeting(name) {
+  const host = await cr.person(name, `${server.url}/?lang=en&name=${name}&camera=off&microphone=off`, camera)
   await click(host, 'new')
   await awaitState(host, 'screen', 'preview')
   return host
@@ -74,7 +74,7 @@ test('a guest opens the copied link with a portrait camera, becomes the host and
   assert.match(await fetchVerified(copied), /<!doctype html>/i)
   await click(ann, 'join')
 
-  const ben = await cr.person('Ben', `${copied}?name=Ben&lang=ja`, { ...camera, hue: 30, width: 180, height: 320, viewport: phone })
+  const ben = await cr.person('Ben', `${copied}?name=Ben&lang=ja&microphone=off`, { ...camera, hue: 30, width: 180, height: 320, viewport: phone })
   await seesWholeFrame(ben, '.preview-stage video')
   await capture(ben, 'portrait-preview-phone-ja')
   await click(ben, 'join')
@@ -82,8 +82,6 @@ test('a guest opens the copied link with a portrait camera, becomes the host and
   const tile = `.tile.live[data-participant="${await stateOf(ben, 'me')}"] video`
   await seesWholeFrame(ann, tile)
   await seesWholeFrame(ben, tile)
-  const cleo = await cr.person('Cleo', link(server, room, 'Cleo', '&camera=off'), camera)
-  await until('three participants', async () => (await stateOf(ann, 'people')).length === 3)
   await capture(ann, 'portrait-desktop-en')
   await capture(ben, 'portrait-phone-ja')
 
@@ -93,18 +91,21 @@ test('a guest opens the copied link with a portrait camera, becomes the host and
   await click(ann, 'leave-confirm')
   await awaitState(ann, 'screen', 'over')
   await awaitState(ben, 'role', 'host')
-  await until('Ann has left', async () => (await stateOf(ben, 'people')).length === 2)
+  await click(ann, 'again')
+  await click(ann, 'join')
+  await awaitState(ann, 'screen', 'meeting')
+  await until('Ann is back', async () => (await stateOf(ben, 'people')).length === 2)
   await click(ben, 'leave')
   await capture(ben, 'leave-phone-ja')
   await click(ben, 'end')
-  for (const p of [ben, cleo]) await awaitState(p, 'over', 'ended')
-  await capture(cleo, 'ended-desktop-en')
+  for (const p of [ann, ben]) await awaitState(p, 'over', 'ended')
+  await capture(ann, 'ended-desktop-en')
 
   await ben.page.reload()
   await click(ben, 'join')
   await awaitState(ben, 'screen', 'meeting')
   assert.deepEqual(Object.values(await server.people(room)).map((p) => [p.name, p.role]), [['Ben', 'participant']])
-  await Promise.all([ann, ben, cleo].map((p) => p.close()))
+  await Promise.all([ann, ben].map((p) => p.close()))
 })
 
 test('an upright webcam is captured whole', full, async (t) => {
