@@ -22,7 +22,12 @@ type Standby struct {
 	node *Node
 	conf *conference // holds the id and the lock; nil after a failed Import
 
-	// Guarded by conf.mu. The standby is open while conf.standby refers to it.
+	*standbyCopy // behind a pointer, so that Standby is comparable
+}
+
+// standbyCopy is the content of a Standby, guarded by the conference's lock. The standby is open while
+// conference.standby refers to it.
+type standbyCopy struct {
 	sessions map[transport.SessionID]*standbySession
 	digest   [32]byte
 	probedAt int64
@@ -41,7 +46,7 @@ type standbySession struct {
 // offer, and repeated with Update after every change. The Standby keeps a copy of h's bytes.
 // ErrConflict says that the conference is already on this node.
 func (n *Node) Import(ctx context.Context, h Handover) (*Standby, error) {
-	s := &Standby{node: n, sessions: make(map[transport.SessionID]*standbySession)}
+	s := &Standby{node: n, standbyCopy: &standbyCopy{sessions: make(map[transport.SessionID]*standbySession)}}
 	return s, s.Update(ctx, h)
 }
 
