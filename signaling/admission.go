@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -16,11 +17,29 @@ type Door struct {
 	Barred []string // revoked rejoin tokens, by token id or holder id
 }
 
-// maxBarred limits Door.Barred; the oldest entries are dropped first.
+// maxBarred limits Door.Barred.
 const maxBarred = 500
 
+// endedPrefix marks the holders in Door.Barred that were revoked only because their meeting ended.
+const endedPrefix = "ended:"
+
+// appendBarred adds entries to Door.Barred. Beyond the limit it drops the oldest ones, those of ended
+// meetings first, so that ending a large meeting does not let a removed participant back in.
+func appendBarred(barred []string, entries ...string) []string {
+	barred = append(barred, entries...)
+	excess := len(barred) - maxBarred
+	barred = slices.DeleteFunc(barred, func(entry string) bool {
+		drop := excess > 0 && strings.HasPrefix(entry, endedPrefix)
+		if drop {
+			excess--
+		}
+		return drop
+	})
+	return barred[max(0, excess):]
+}
+
 func (d Door) bars(p Pass) bool {
-	return slices.Contains(d.Barred, p.Holder) || slices.Contains(d.Barred, p.ID)
+	return slices.Contains(d.Barred, p.Holder) || slices.Contains(d.Barred, p.ID) || slices.Contains(d.Barred, endedPrefix+p.Holder)
 }
 
 // Pass is the claims of a rejoin token, which readmits a participant with the same role. Every
@@ -162,10 +181,7 @@ func (a *roomAdmission) updatePolicy(ctx context.Context, change func(*Door)) *w
 
 // revokeHolder revokes all rejoin tokens of the holders.
 func (a *roomAdmission) revokeHolder(ctx context.Context, holders ...string) *wire.Error {
-	return a.updatePolicy(ctx, func(d *Door) {
-		d.Barred = append(d.Barred, holders...)
-		d.Barred = d.Barred[max(0, len(d.Barred)-maxBarred):]
-	})
+	return a.updatePolicy(ctx, func(d *Door) { d.Barred = appendBarred(d.Barred, holders...) })
 }
 
 // removeParticipant ends a session and revokes its rejoin tokens, so that the participant can

@@ -18,7 +18,7 @@ func (r *room) prepareEnd(ctx context.Context, host *Session) (wire.Reply, *wire
 	r.mu.Lock()
 	for _, sess := range r.seated {
 		if !sess.direct {
-			holders = append(holders, sess.principal.Person())
+			holders = append(holders, endedPrefix+sess.principal.Person())
 		}
 	}
 	r.mu.Unlock()

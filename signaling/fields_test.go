@@ -37,8 +37,8 @@ var checkpointFields = map[string]string{
 	"signaling.roomConnector":       "ConnectorAssignment recording failed | room session events dismissed dismiss reattaching",
 	"signaling.ConnectorAssignment": "Room Participant Sponsor |",
 
-	"sfu.Offer":   "Number Sections | ICE Fingerprint", // applyAnswer needs only the tracks
-	"sfu.Section": "Track | MID Kind Direction Source Codecs Extensions RIDs SSRC RTXSSRC FECSSRC CNAME StreamID Rejected Data",
+	"sfu.Offer":   "Number Sections | ICE Fingerprint SetupActive Unbundled Tagged", // applyAnswer needs only the tracks
+	"sfu.Section": "Track | MID Kind Direction Source Codecs Extensions RIDs SSRC RTXSSRC FECSSRC CNAME StreamID Rejected Data Protocol",
 
 	"lobby.Queue":       "entries | shares",                                          // counted again from the entries
 	"lobby.Entry":       "Knocker Source Resume Role Holder PassID | Hosted LastSeq", // the last two are per connection
