@@ -107,8 +107,18 @@ func ResumeLegs(p *Peer, skipped bool, now int64) {
 		}
 		if from := l.num.layer; from != nil && skipped {
 			from.wantKey(now)
+			repeatKeyRequestEarly(from, now)
 		} else {
 			l.askKey(now)
 		}
+	}
+}
+
+// repeatKeyRequestEarly shortens the wait before a takeover's key frame request is first repeated.
+// It leaves together with the nomination, and a client that has not yet switched pairs can drop it.
+func repeatKeyRequestEarly(l *Layer, now int64) {
+	if l.keyWanted && l.keyAt == now {
+		l.keyDue = min(l.keyDue, now+keySpacing+2*l.peer.RoundTrip())
+		l.peer.router.timers.sooner(l.peer, l.keyDue)
 	}
 }

@@ -68,7 +68,7 @@ func TestRecoveryAfterSkip(t *testing.T) {
 	if requested != 32 {
 		t.Errorf("%d packets requested", requested)
 	}
-	if r.run(600 * ms); pub.pli() == 0 {
-		t.Error("the request was not repeated")
+	if r.run(300 * ms); pub.pli() != 1 {
+		t.Error("the request was not repeated once, early")
 	}
 }
