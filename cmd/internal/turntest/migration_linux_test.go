@@ -54,6 +54,7 @@ func (l *lab) expectOpenPorts(want ...string) {
 	}
 }
 
+// C14: coturn's usual options.
 func TestImportedGuides(t *testing.T) {
 	for _, guide := range []struct {
 		name         string

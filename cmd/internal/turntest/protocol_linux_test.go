@@ -20,6 +20,7 @@ func lifetime(seconds uint32) stun.Setter {
 
 func peerAt(port uint16) Peer { return Peer(netip.AddrPortFrom(netip.MustParseAddr(peerIP), port)) }
 
+// C14: RFC 8656 §7.2.
 func TestLifetimes(t *testing.T) {
 	l := newLab(t)
 	l.serve("lifetime")
