@@ -178,6 +178,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     if (path.endsWith('/token')) return json(200, { token: 't', role: me.host ? 'host' : 'participant', expiresAt: 0 })
     if (path.endsWith('/schedule')) return json(200, { meetings: [] })
     if (path.endsWith('/recordings')) return json(200, { recordings: [] })
+    if (path.endsWith('/stream/status')) return json(200, { destinations: [] })
     if (path.endsWith('/code')) return json(200, { code: '482-913-0564', expiresAt: 0 })
     return json(201, { room: 'k3j5a-qq2mz-7xw4c-ab2de-fghi2j', url: '', hostToken: 'h' })
   }
