@@ -72,10 +72,11 @@ function misplaced() {
   return [...new Set(found)]
 }
 
-// The gate checks every screen in the size with the least room for text; the suite "screens" checks all sizes.
+// The gate checks the main screens in the size with the least room for text; the suite "screens" checks all screens in all sizes.
+const mainScreens = ['start', 'schedule', 'preview', 'knocking', 'three', 'share', 'roster', 'invite', 'leave', 'menu', 'settings', 'encryption', 'watch', 'signIn']
 const checkedSizes = Object.entries(sizes).filter(([size]) => selected('screens') || size === 'tall')
 
-for (const name of Object.keys(shots)) {
+for (const name of selected('screens') ? Object.keys(shots) : mainScreens) {
   test(`the screen "${name}": nothing is cut off, covered or closed to anybody`, { timeout: 120_000 }, async () => {
     const page = await open(stage, name)
     const found = []
