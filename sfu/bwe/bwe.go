@@ -47,7 +47,13 @@ const reportCalm = 10 * second
 type Config struct {
 	// Start is the estimate before anything is known, 300 kbit/s if zero; Min and Max bound it, 50 kbit/s and 30 Mbit/s.
 	Start, Min, Max uint64
+	// Inherited says that Start was measured for this receiver, by another node. The estimate then stays at or above it
+	// for the first feedbacks, which cover too few packets to measure a rate.
+	Inherited bool
 }
+
+// inheritedFeedbacks is about half a second of feedback.
+const inheritedFeedbacks = 5
 
 // Estimator follows the path to one receiver.
 type Estimator struct {
@@ -219,6 +225,9 @@ func (e *Estimator) hasFeedback(now int64) bool {
 
 // set moves the target within its bounds.
 func (e *Estimator) set(v float64) {
+	if e.cfg.Inherited && e.feedbacks <= inheritedFeedbacks {
+		v = max(v, float64(e.cfg.Start))
+	}
 	e.target = min(max(min(v, e.bound()), float64(e.cfg.Min)), float64(e.cfg.Max))
 }
 

@@ -218,7 +218,7 @@ func (p *Peer) Restore(s PeerState, skip uint16) bool {
 	p.transportSeq, p.ext, p.stream = s.TransportSeq+skip, s.Extensions, s.ByStream
 	p.skips = restoreSkips(s.Skips, skip != 0)
 	if s.Estimate != 0 {
-		p.out.est = bwe.New(bwe.Config{Start: max(s.Estimate/100*restoredPercent, min(s.Estimate, startRate))})
+		p.out.est = bwe.New(bwe.Config{Start: max(s.Estimate/100*restoredPercent, min(s.Estimate, startRate)), Inherited: true})
 	}
 	for _, t := range p.tracks {
 		for _, l := range t.layers {

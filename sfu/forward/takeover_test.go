@@ -65,7 +65,7 @@ func TestRecoveryAfterSkip(t *testing.T) {
 			requested += len(pair.PacketList())
 		}
 	}
-	if requested != 32 {
+	if requested != 8 {
 		t.Errorf("%d packets requested", requested)
 	}
 	if r.run(300 * ms); pub.pli() != 1 {
