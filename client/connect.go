@@ -117,7 +117,8 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 	reply, err := l.first(ctx, conn, r)
 	if l.session.cfg.Knock && errors.Is(err, &wire.Error{Code: wire.InLobby}) {
 		if reply, err = l.first(ctx, conn, &wire.Knock{Version: wire.Version, Token: r.Token, Name: r.Name, ResumeToken: l.knockToken}); err != nil {
-			return nil, false, err
+			_, refused := errors.AsType[*wire.Error](err)
+			return nil, !refused, err // without a reply, the knock may have been queued
 		}
 		if ok, is := reply.(*wire.KnockOK); is {
 			l.knockToken = ok.ResumeToken

@@ -96,13 +96,15 @@ func TestLobbyIsEnteredAgainAfterALostConnection(t *testing.T) {
 		}
 		joined <- err
 	}()
-	first := event[*wire.Knocked](host, nil)
+	event[*wire.Knocked](host, nil)
 	p.cut(false)
-	second := event[*wire.Knocked](host, nil)
-	if first.Knocker.Knock == second.Knocker.Knock {
-		t.Error("the same knock was announced twice")
-	}
-	must(t, "admit", func(ctx context.Context) error { return host.Admit(ctx, second.Knocker.Knock) })
+	// The guest keeps its knock if it is back before the server notices the loss, and otherwise gets a new one.
+	pace := time.Tick(100 * time.Millisecond) // below the request rate limit
+	eventually(t, "the guest is admitted", func() bool {
+		<-pace
+		must(t, "admit", func(ctx context.Context) error { return host.Admit(ctx) })
+		return len(joined) > 0
+	})
 	if err := receive(t, "join", joined); err != nil {
 		t.Error(err)
 	}
