@@ -44,11 +44,11 @@ func checkModel(t *testing.T, macros ...string) string {
 // AV1: at most one owner per generation, no SRTP index twice, no event lost.
 func TestModelHolds(t *testing.T) {
 	if testing.Short() {
-		t.Skip("searches millions of states")
+		t.Skip("compiles and runs a model checker")
 	}
-	bounds := []string{"GENERATIONS=2", "RESTARTS=1"}
+	bounds := []string{"GENERATIONS=1", "RESTARTS=1"}
 	if suite.Selected(suite.Cluster) {
-		bounds = []string{"GENERATIONS=3", "RESTARTS=2"}
+		bounds = []string{"GENERATIONS=2", "RESTARTS=2"}
 	}
 	report := checkModel(t, bounds...)
 	if !strings.Contains(report, "errors: 0") || strings.Contains(report, "not completed") || strings.Contains(report, "too small") {

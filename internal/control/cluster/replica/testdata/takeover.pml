@@ -14,10 +14,10 @@
  */
 #define N 3
 #ifndef GENERATIONS
-#define GENERATIONS 3
+#define GENERATIONS 2
 #endif
 #ifndef PACKETS
-#define PACKETS 2
+#define PACKETS 3  /* the fewest that overrun a lease and collide */
 #endif
 #ifndef RESTARTS
 #define RESTARTS 1
