@@ -69,7 +69,7 @@ type Target struct {
 type Stats struct {
 	Sockets  int64 `metric:"sockets" help:"WebSockets that this node proxies to the owners of their rooms."`
 	Requests int64 `metric:"requests_total" help:"Requests and WebSockets forwarded to another node."`
-	Retries  int64 `metric:"retries_total" help:"Forwarding attempts that failed or reached a node that was no longer the owner."`
+	Retries  int64 `metric:"retries_total" help:"Forwarding attempts that failed or reached a node that does not own the room."`
 }
 
 // Proxy forwards requests over the links of one node. It is safe for concurrent use.
