@@ -169,7 +169,7 @@ func (o *owner) adopt(ctx context.Context, wanted []*follower) (removed []*follo
 // release sends all held output and lifts the lease. No node may be able to take over.
 func (o *owner) release(ctx context.Context) {
 	if err := o.meeting.Release(ctx); err != nil {
-		o.log.Debug("lease not lifted", "err", err) // the meeting has just ended
+		o.log.Warn("lease not lifted", "err", err)
 	}
 	o.holding = false
 }
@@ -212,7 +212,7 @@ func (o *owner) replicate(ctx context.Context) (time.Duration, error) {
 		return 0, nil
 	}
 	if err := checkpoint.Commit(ctx); err != nil {
-		o.log.Debug("checkpoint not committed", "err", err) // the meeting has just ended
+		o.log.Warn("checkpoint not committed", "err", err)
 	}
 	if o.term != nil || o.m.draining.Load() {
 		o.succession.refresh(ctx, o.meeting)
