@@ -12,13 +12,17 @@ import (
 	"github.com/sotto-edge/sotto/internal/suite"
 )
 
+// reconnection is the longest time until a node that has returned is a witness. If the owner
+// reaches it before the standby does, the term begins with the owner's next periodic review.
+const reconnection = redialInterval + checkpointInterval
+
 func TestTwoOwnersAreKilledInTurn(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		s.want("a", "b")
 		s.kill("a")
 		s.want("b", "") // no witness
 		s.start("a")
-		s.run(time.Second)
+		s.run(reconnection)
 		s.want("b", "c")
 		s.kill("b")
 		s.want("c", "")
@@ -65,7 +69,7 @@ func TestAnIsolatedOwnerIsReplacedAndGivesUp(t *testing.T) {
 		s.run(5 * time.Second)
 		s.want("b", "")
 		s.isolate("a", false)
-		s.run(time.Second)
+		s.run(reconnection)
 		s.want("b", "c")
 	})
 }
@@ -76,6 +80,10 @@ func TestAnOwnerThatComesBackLearnsOfTheTakeover(t *testing.T) {
 		s.run(2500 * time.Millisecond)
 		s.isolate("a", false)
 		s.run(500 * time.Millisecond)
+		if live := s.live(); len(live) != 1 {
+			t.Errorf("the meeting still runs on %v", live)
+		}
+		s.run(reconnection)
 		s.want("b", "c")
 	})
 }
@@ -141,7 +149,7 @@ func TestDrainRotatesThroughAllNodes(t *testing.T) {
 			s.want(step[1], step[2])
 			s.kill(step[0])
 			s.start(step[0])
-			s.run(time.Second)
+			s.run(reconnection)
 			s.want(step[1], step[2])
 		}
 	})
