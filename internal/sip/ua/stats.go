@@ -1,0 +1,19 @@
+package ua
+
+// Stats are the agent's counters, tagged for obs.Expose.
+type Stats struct {
+	Received           uint64 `metric:"messages_received_total" help:"SIP messages received."`
+	Sent               uint64 `metric:"messages_sent_total" help:"SIP messages sent, including retransmissions."`
+	Malformed          uint64 `metric:"messages_malformed_total" help:"SIP messages refused as malformed."`
+	Oversized          uint64 `metric:"messages_oversized_total" help:"SIP messages refused for exceeding 16 KiB."`
+	RateLimited        uint64 `metric:"messages_limited_total" help:"SIP messages and connections dropped because their source exceeded its rate or is blocked."`
+	Overloaded         uint64 `metric:"requests_overloaded_total" help:"SIP requests refused with 503 at the transaction limit."`
+	Downgrades         uint64 `metric:"downgrades_refused_total" help:"In-dialog requests refused because they arrived without TLS."`
+	AuthFailures       uint64 `metric:"authentication_failures_total" help:"SIP requests with wrong digest credentials."`
+	Blocks             uint64 `metric:"source_blocks_total" help:"Times a SIP source was blocked."`
+	ConnectionsRefused uint64 `metric:"connections_refused_total" help:"SIP connections refused at a connection limit."`
+	HandshakeFailures  uint64 `metric:"tls_handshake_failures_total" help:"Failed TLS handshakes of incoming SIP connections."`
+	Connections        int    `metric:"connections" help:"Open SIP connections over TCP and TLS."`
+	Dialogs            int    `metric:"dialogs" help:"Established SIP dialogs."`
+	Bindings           int    `metric:"registrar_bindings" help:"Contacts registered with the registrar."`
+}
