@@ -50,6 +50,8 @@ var (
 
 	// ErrTurnedAway means that the client waited in the lobby and was not admitted.
 	ErrTurnedAway = errors.New("client: not admitted from the lobby")
+	// ErrLobbyClosed accompanies ErrTurnedAway if the meeting was ended or the room closed.
+	ErrLobbyClosed = errors.New("client: the lobby was closed")
 )
 
 // Config specifies the meeting to join, the participant, and the media to publish.
@@ -68,6 +70,9 @@ type Config struct {
 	// Knock makes Join wait in the lobby, if the room has one, until its context is done. Without
 	// Knock, Join fails with the code "lobby".
 	Knock bool
+	// Lobby, if set, is sent the state while the client waits in the lobby, also during a rejoin. A
+	// state that the channel has no space for is dropped. The rejoin token is left out.
+	Lobby chan<- wire.Lobby
 	// Pass is a rejoin token from Client.Pass of an earlier session. It bypasses the lobby.
 	Pass string
 	// Rejoin makes the client join again, for up to five minutes, if its session cannot be resumed,

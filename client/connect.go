@@ -124,7 +124,7 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 			l.knockToken = ok.ResumeToken
 		}
 		knocked = true
-		if r.Pass, err = awaitAdmission(ctx, conn); err != nil {
+		if r.Pass, err = awaitAdmission(ctx, conn, l.session.cfg.Lobby); err != nil {
 			return nil, true, err
 		}
 		if r.Token, err = l.session.joinToken(ctx); err != nil { // the first one may have expired
@@ -144,7 +144,7 @@ func (l *link) tryJoin(ctx context.Context, r *wire.Join) (_ *wire.JoinOK, knock
 }
 
 // awaitAdmission waits in the lobby for a host's decision and returns the rejoin token.
-func awaitAdmission(ctx context.Context, conn *websocket.Conn) (pass string, err error) {
+func awaitAdmission(ctx context.Context, conn *websocket.Conn, states chan<- wire.Lobby) (pass string, err error) {
 	var pinging sync.WaitGroup
 	defer pinging.Wait()
 	waiting, stop := context.WithCancel(ctx)
@@ -159,15 +159,30 @@ func awaitAdmission(ctx context.Context, conn *websocket.Conn) (pass string, err
 		if err != nil {
 			return "", fmt.Errorf("client: wait in lobby: %w", err)
 		}
-		switch e, ok := f.Event.(*wire.Lobby); {
-		case !ok || e.State == wire.LobbyWaiting:
-		case e.State == wire.LobbyAdmitted:
+		e, ok := f.Event.(*wire.Lobby)
+		if !ok {
+			continue
+		}
+		select {
+		case states <- wire.Lobby{State: e.State, Hosted: e.Hosted}:
+		default:
+		}
+		switch e.State {
+		case wire.LobbyWaiting:
+		case wire.LobbyAdmitted:
 			return e.Pass, nil
+		case wire.LobbyEnded, wire.LobbyClosed:
+			return "", endedInLobbyError{fmt.Errorf("%w: %s", ErrTurnedAway, e.State)}
 		default:
 			return "", fmt.Errorf("%w: %s", ErrTurnedAway, e.State)
 		}
 	}
 }
+
+// endedInLobbyError is an ErrTurnedAway that also matches ErrLobbyClosed.
+type endedInLobbyError struct{ error }
+
+func (e endedInLobbyError) Unwrap() []error { return []error{e.error, ErrLobbyClosed} }
 
 // closeIfSilent sends WebSocket pings until the context ends, and closes a connection that does
 // not answer.

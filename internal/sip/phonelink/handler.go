@@ -1,0 +1,103 @@
+package phonelink
+
+import (
+	"encoding/json"
+	"net/http"
+	"sync"
+)
+
+// dialInSource holds a DialIn and streams its changes.
+type dialInSource struct {
+	mu      sync.Mutex
+	value   DialIn
+	changed chan struct{} // closed at the next change; nil if nothing waits for it
+}
+
+func (s *dialInSource) set(d DialIn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.value = d; s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+func (s *dialInSource) watch() (DialIn, <-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	return s.value, s.changed
+}
+
+// ServeHTTP sends the value and every later one, as lines of JSON.
+func (s *dialInSource) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for {
+		value, changed := s.watch()
+		writeLine(w, value)
+		select {
+		case <-changed:
+		case <-r.Context().Done():
+			return
+		}
+	}
+}
+
+// newGatewayHandler returns what a gateway serves to the appliance.
+func newGatewayHandler(dialIn *dialInSource, h Handlers) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET "+dialInPath, dialIn)
+	if h.Dialer != nil {
+		mux.HandleFunc("POST "+dialPath, func(w http.ResponseWriter, r *http.Request) { serveDial(w, r, h.Dialer) })
+	}
+	if h.Admin != nil {
+		mux.Handle(adminPrefix+"/", http.StripPrefix(adminPrefix, h.Admin))
+	}
+	return mux
+}
+
+// serveDial streams the progress of a call until it is answered or has failed.
+func serveDial(w http.ResponseWriter, r *http.Request, dialer Dialer) {
+	var request DialRequest
+	if !readRequest(w, r, &request) {
+		return
+	}
+	ringing, result := make(chan struct{}), make(chan error, 1)
+	notify := sync.OnceFunc(func() { close(ringing) })
+	go func() { result <- dialer.Dial(r.Context(), request, notify) }()
+	var err error
+	select {
+	case <-ringing:
+		writeLine(w, dialProgress{Ringing: true})
+		err = <-result
+	case err = <-result:
+	}
+	if err != nil {
+		writeLine(w, dialProgress{Refusal: toRefusal(err)})
+		return
+	}
+	writeLine(w, dialProgress{Answered: true})
+}
+
+// writeLine ignores errors, because they also end the request's context.
+func writeLine(w http.ResponseWriter, v any) {
+	_ = json.NewEncoder(w).Encode(v)
+	_ = http.NewResponseController(w).Flush()
+}
+
+// readRequest decodes a body, or answers 400 and reports false.
+func readRequest(w http.ResponseWriter, r *http.Request, v any) bool {
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxMessageBytes)).Decode(v)
+	if err != nil {
+		writeJSON(w, http.StatusBadRequest, &Refusal{Reason: Unavailable, Detail: "malformed request: " + err.Error()})
+	}
+	return err == nil
+}
+
+func writeJSON(w http.ResponseWriter, status int, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(v) // the peer may have disconnected
+}

@@ -1,0 +1,288 @@
+package phonelink
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httputil"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+const (
+	maxGateways = 64 // per node
+	maxNumbers  = 32 // of all gateways
+)
+
+// ErrNoGateway means that no suitable gateway is connected.
+var ErrNoGateway error = &Refusal{Reason: Unavailable, Detail: "no SIP gateway is connected"}
+
+// HubConfig configures a Hub. All fields are required.
+type HubConfig struct {
+	Token string
+	// Resolve returns a ticket or a *Refusal.
+	Resolve func(context.Context, ResolveRequest) (Ticket, error)
+	// Receive takes a gateway's event.
+	Receive func(Event)
+	Log     *slog.Logger
+}
+
+// Stats holds the metrics of a Hub.
+type Stats struct {
+	Gateways     int   `metric:"gateways" help:"SIP gateways connected to this node."`
+	Unauthorized int64 `metric:"unauthorized_total" help:"Requests to the SIP gateway link without the gateway token."`
+}
+
+// Hub is the appliance's end of the links of all gateways. Serve it at Pattern.
+type Hub struct {
+	cfg          HubConfig
+	token        token.Bearer
+	mux          *http.ServeMux
+	unauthorized atomic.Int64
+	serving      sync.WaitGroup
+
+	mu       sync.Mutex
+	gateways []*gateway // in the order of connecting
+	dials    int        // spreads calls over the gateways
+	closed   bool
+}
+
+// gateway is one connected gateway.
+type gateway struct {
+	conn   *socketConn
+	client *http.ClientConn
+	dialIn DialIn // guarded by the Hub's lock
+}
+
+// NewHub returns a Hub. The caller closes it.
+func NewHub(cfg HubConfig) *Hub {
+	h := &Hub{cfg: cfg, token: token.NewBearer(cfg.Token), mux: http.NewServeMux()}
+	h.mux.HandleFunc("POST "+resolvePath, h.serveResolve)
+	h.mux.HandleFunc("POST "+eventsPath, h.serveEvent)
+	h.mux.HandleFunc("GET "+linkPath, h.serveLink)
+	return h
+}
+
+// ServeHTTP serves the requests of gateways.
+func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if bearer, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); !h.token.Matches(bearer) {
+		h.unauthorized.Add(1)
+		w.Header().Set("WWW-Authenticate", "Bearer")
+		writeJSON(w, http.StatusUnauthorized, &Refusal{Reason: Unavailable, Detail: "the gateway token is not valid on this server"})
+		return
+	}
+	h.mux.ServeHTTP(w, r)
+}
+
+// DialIn returns the numbers of all gateways, and whether any of them dials out.
+func (h *Hub) DialIn() DialIn {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var all DialIn
+	for _, g := range h.gateways {
+		all = all.Merge(g.dialIn)
+	}
+	return all
+}
+
+// Merge returns what two gateways offer together.
+func (d DialIn) Merge(other DialIn) DialIn {
+	merged := DialIn{Numbers: slices.Clone(d.Numbers), SIPHost: cmp.Or(d.SIPHost, other.SIPHost), DialOut: d.DialOut || other.DialOut}
+	for _, n := range other.Numbers {
+		if len(merged.Numbers) < maxNumbers && !slices.ContainsFunc(merged.Numbers, func(m Number) bool { return m.Number == n.Number }) {
+			merged.Numbers = append(merged.Numbers, n)
+		}
+	}
+	return merged
+}
+
+// Dial implements Dialer, through the gateways that dial out, in turn.
+func (h *Hub) Dial(ctx context.Context, r DialRequest, ringing func()) error {
+	h.mu.Lock()
+	able := slices.DeleteFunc(slices.Clone(h.gateways), func(g *gateway) bool { return !g.dialIn.DialOut })
+	h.dials++
+	turn := h.dials
+	h.mu.Unlock()
+	if len(able) == 0 {
+		return ErrNoGateway
+	}
+	return requestDial(ctx, able[turn%len(able)].client, "http://gateway", r, ringing)
+}
+
+// Gateways returns a transport to the Admin handler of each connected gateway, oldest first. Only
+// the path and query of a request's URL matter. The Authorization header is not passed on.
+func (h *Hub) Gateways() []http.RoundTripper {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	transports := make([]http.RoundTripper, len(h.gateways))
+	for i, g := range h.gateways {
+		transports[i] = adminTransport{g.client}
+	}
+	return transports
+}
+
+// ServeAdmin passes an authenticated request to the first of Gateways and streams the response. If
+// it returns an error, it has written nothing.
+func (h *Hub) ServeAdmin(w http.ResponseWriter, r *http.Request) (err error) {
+	gateways := h.Gateways()
+	if len(gateways) == 0 {
+		return ErrNoGateway
+	}
+	(&httputil.ReverseProxy{
+		Transport: gateways[0], Rewrite: func(*httputil.ProxyRequest) {},
+		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
+		ErrorLog:     slog.NewLogLogger(h.cfg.Log.Handler(), slog.LevelDebug),
+	}).ServeHTTP(w, r)
+	return err
+}
+
+// Stats returns the current metrics.
+func (h *Hub) Stats() Stats {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return Stats{Gateways: len(h.gateways), Unauthorized: h.unauthorized.Load()}
+}
+
+// Close disconnects the gateways, which reconnect by themselves.
+func (h *Hub) Close() {
+	h.mu.Lock()
+	h.closed = true
+	gateways := slices.Clone(h.gateways)
+	h.mu.Unlock()
+	for _, g := range gateways {
+		_ = g.conn.Close()
+	}
+	h.serving.Wait()
+}
+
+func (h *Hub) serveResolve(w http.ResponseWriter, r *http.Request) {
+	var request ResolveRequest
+	if !readRequest(w, r, &request) {
+		return
+	}
+	ticket, err := h.cfg.Resolve(r.Context(), request)
+	if err != nil {
+		writeJSON(w, http.StatusConflict, toRefusal(err))
+		return
+	}
+	writeJSON(w, http.StatusOK, ticket)
+}
+
+func (h *Hub) serveEvent(w http.ResponseWriter, r *http.Request) {
+	var event Event
+	if readRequest(w, r, &event) {
+		h.cfg.Receive(event)
+		writeJSON(w, http.StatusOK, struct{}{})
+	}
+}
+
+// serveLink lists a gateway for as long as it streams its DialIn.
+func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
+	socket, err := websocket.Accept(w, r, nil)
+	if err != nil {
+		return // Accept has answered
+	}
+	ctx, g := context.WithoutCancel(r.Context()), &gateway{conn: newSocketConn(socket)}
+	defer g.conn.Close()
+	if g.client, err = openHTTP2(ctx, g.conn); err != nil || !h.add(g) {
+		return
+	}
+	defer h.remove(g)
+	h.cfg.Log.Info("sip: gateway connected", slog.String("remote", r.RemoteAddr))
+	err = readLines(ctx, g.client, http.MethodGet, "http://gateway"+dialInPath, nil, func(d DialIn) bool {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		g.dialIn = d
+		return true
+	})
+	h.cfg.Log.Info("sip: gateway disconnected", slog.String("remote", r.RemoteAddr), slog.Any("cause", err))
+}
+
+func (h *Hub) add(g *gateway) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.closed || len(h.gateways) >= maxGateways {
+		return false
+	}
+	h.gateways = append(h.gateways, g)
+	h.serving.Add(1)
+	return true
+}
+
+func (h *Hub) remove(g *gateway) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.gateways = slices.DeleteFunc(h.gateways, func(other *gateway) bool { return other == g })
+	h.serving.Done()
+}
+
+// adminTransport addresses requests to a gateway's Admin handler.
+type adminTransport struct{ client *http.ClientConn }
+
+func (t adminTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	out := r.Clone(r.Context())
+	out.RequestURI, out.Host = "", ""
+	out.URL.Scheme, out.URL.Host, out.URL.RawPath, out.URL.Path = "http", "gateway", adminPrefix+r.URL.EscapedPath(), adminPrefix+r.URL.Path
+	out.Header.Del("Authorization")
+	return t.client.RoundTrip(out)
+}
+
+// requestDial is the client of serveDial.
+func requestDial(ctx context.Context, transport http.RoundTripper, base string, r DialRequest, ringing func()) error {
+	body, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	var last dialProgress
+	err = readLines(ctx, transport, http.MethodPost, base+dialPath, body, func(p dialProgress) bool {
+		if last = p; p.Ringing {
+			ringing()
+		}
+		return !p.Answered && p.Refusal == nil
+	})
+	if last.Refusal != nil {
+		return last.Refusal
+	}
+	return err
+}
+
+// readLines makes a request and passes each line of the response to receive, until that returns
+// false. An earlier end is an error.
+func readLines[T any](ctx context.Context, transport http.RoundTripper, method, url string, body []byte, receive func(T) bool) error {
+	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return errors.New("the gateway answered " + response.Status)
+	}
+	lines := bufio.NewScanner(response.Body)
+	lines.Buffer(nil, maxMessageBytes)
+	for lines.Scan() {
+		var v T
+		if err := json.Unmarshal(lines.Bytes(), &v); err != nil {
+			return err
+		}
+		if !receive(v) {
+			return nil
+		}
+	}
+	return cmp.Or(lines.Err(), io.ErrUnexpectedEOF)
+}

@@ -1,0 +1,230 @@
+package phonelink
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/internal/id"
+)
+
+const (
+	requestTimeout  = 10 * time.Second
+	firstRetryDelay = 100 * time.Millisecond
+	maxRetryDelay   = 2 * time.Second
+	queuedEvents    = 4096
+	flushTimeout    = 2 * time.Second
+)
+
+// Dialer places the calls that hosts ask for.
+type Dialer interface {
+	// Dial calls a number and returns nil once it has answered. The call then goes on by itself,
+	// beyond the context, and joins with the request's Ticket. The context ends if the host cancels
+	// or the link is lost. Dial may call ringing from any goroutine. A *Refusal is shown to the host.
+	Dial(ctx context.Context, r DialRequest, ringing func()) error
+}
+
+// Config configures a Link.
+type Config struct {
+	URL   string // of the appliance, such as https://meet.example.org
+	Token string // the gateway token
+	// TLS and Dial are as in client.Config, and also apply to the meetings that Join enters.
+	TLS  *tls.Config
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	Log  *slog.Logger // nil: nothing is logged
+}
+
+// Handlers serve the appliance's requests. Both are optional.
+type Handlers struct {
+	Dialer Dialer
+	// Admin gets the requests that were passed to Hub.ServeAdmin, with their path, query and body.
+	// The appliance has authenticated them.
+	Admin http.Handler
+}
+
+// Link is a gateway's connection to the appliance. It is safe for concurrent use.
+type Link struct {
+	cfg       Config
+	http      *http.Client
+	dialIn    dialInSource
+	events    chan []byte
+	connected atomic.Bool
+	dropped   atomic.Int64
+}
+
+// New returns a Link. Resolve and Join work at once; everything else needs Run.
+func New(cfg Config) (*Link, error) {
+	base, err := url.Parse(cfg.URL)
+	if err != nil || base.Scheme != "https" || base.Host == "" {
+		return nil, fmt.Errorf("phonelink: %q is not an https URL", cfg.URL)
+	}
+	if cfg.Token == "" {
+		return nil, errors.New("phonelink: the gateway token is empty")
+	}
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	cfg.URL = "https://" + base.Host
+	transport := &http.Transport{TLSClientConfig: cfg.TLS, DialContext: cfg.Dial, MaxIdleConnsPerHost: 16, IdleConnTimeout: 20 * time.Second}
+	return &Link{cfg: cfg, http: &http.Client{Transport: transport}, events: make(chan []byte, queuedEvents)}, nil
+}
+
+// Run keeps the link up and delivers events until the context ends. It then spends up to two
+// seconds on the events that are still queued, so stop it after the calls.
+func (l *Link) Run(ctx context.Context, h Handlers) error {
+	defer l.http.CloseIdleConnections()
+	var delivering sync.WaitGroup
+	defer delivering.Wait()
+	delivering.Go(func() { l.deliverEvents(ctx) })
+	handler := newGatewayHandler(&l.dialIn, h)
+	lastFailure := ""
+	for delay := firstRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
+		err := l.serveConnection(ctx, handler)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err == nil:
+			l.cfg.Log.Warn("sip: link to the appliance lost")
+			delay, lastFailure = firstRetryDelay, ""
+		case err.Error() != lastFailure:
+			lastFailure = err.Error()
+			l.cfg.Log.Warn("sip: cannot connect to the appliance", slog.Any("error", err))
+		}
+		if !sleep(ctx, delay) {
+			return nil
+		}
+	}
+}
+
+// Connected reports whether the appliance can reach this gateway.
+func (l *Link) Connected() bool { return l.connected.Load() }
+
+// DroppedEvents returns the number of events that were given up.
+func (l *Link) DroppedEvents() int64 { return l.dropped.Load() }
+
+// SetDialIn publishes the gateway's numbers, now and after every reconnect.
+func (l *Link) SetDialIn(d DialIn) { l.dialIn.set(d) }
+
+// Resolve returns a ticket for a meeting, or a *Refusal. The appliance does not limit guesses on
+// this path, so the gateway must.
+func (l *Link) Resolve(ctx context.Context, r ResolveRequest) (Ticket, error) {
+	var ticket Ticket
+	body, err := json.Marshal(r)
+	if err == nil {
+		err = l.post(ctx, resolvePath, body, &ticket)
+	}
+	if err != nil {
+		return Ticket{}, toRefusal(err)
+	}
+	return ticket, nil
+}
+
+// Report queues an event without blocking. Up to 4096 events wait while the appliance is
+// unreachable; further ones are dropped and counted.
+func (l *Link) Report(e Event) {
+	if e.ID = id.New("e_"); e.Time.IsZero() {
+		e.Time = time.Now()
+	}
+	if body, err := json.Marshal(e); err == nil && len(body) <= maxMessageBytes {
+		select {
+		case l.events <- body:
+			return
+		default:
+		}
+	}
+	l.dropped.Add(1)
+}
+
+func (l *Link) deliverEvents(ctx context.Context) {
+	flushing, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(flushTimeout, cancel) })()
+	for ctx.Err() == nil || len(l.events) > 0 {
+		select {
+		case <-ctx.Done():
+		case body := <-l.events:
+			for delay := firstRetryDelay; l.post(flushing, eventsPath, body, new(struct{})) != nil; delay = min(2*delay, maxRetryDelay) {
+				if !sleep(flushing, delay) {
+					l.dropped.Add(1 + int64(len(l.events)))
+					return
+				}
+			}
+		}
+	}
+}
+
+func (l *Link) post(ctx context.Context, path string, body []byte, reply any) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, l.cfg.URL+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header = l.authorization()
+	request.Header["Idempotency-Key"] = nil // lets net/http retry on a connection that had been closed
+	response, err := l.http.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxMessageBytes))
+	if err != nil {
+		return err
+	}
+	if response.StatusCode == http.StatusOK {
+		return json.Unmarshal(text, reply)
+	}
+	var refusal Refusal
+	if json.Unmarshal(text, &refusal) != nil || refusal.Reason == "" {
+		return fmt.Errorf("the appliance answered %s", response.Status)
+	}
+	return &refusal
+}
+
+func (l *Link) authorization() http.Header {
+	return http.Header{"Authorization": {"Bearer " + l.cfg.Token}}
+}
+
+// serveConnection connects and serves the appliance's requests. It returns nil when an established
+// connection has ended.
+func (l *Link) serveConnection(ctx context.Context, handler http.Handler) error {
+	dialing, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	socket, response, err := websocket.Dial(dialing, l.cfg.URL+linkPath, &websocket.DialOptions{HTTPClient: l.http, HTTPHeader: l.authorization()})
+	if response != nil && response.StatusCode == http.StatusUnauthorized {
+		return errors.New("the appliance does not accept the gateway token; print it with `sotto ctl sip token`")
+	}
+	if err != nil {
+		return err
+	}
+	l.cfg.Log.Info("sip: connected to the appliance", slog.String("url", l.cfg.URL))
+	l.connected.Store(true)
+	defer l.connected.Store(false)
+	serveHTTP2(ctx, newSocketConn(socket), handler)
+	return nil
+}
+
+// sleep reports whether the context is still live after the delay.
+func sleep(ctx context.Context, delay time.Duration) bool {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,156 @@
+// Package phonelink connects SIP gateways to the appliance.
+//
+// A gateway creates a [Link] and runs it; the appliance serves a [Hub] on its HTTPS port. The
+// gateway opens every connection, so it needs no open port and can use any node of a cluster. Its
+// requests are plain HTTPS. The appliance's requests travel as HTTP/2 over a WebSocket that the
+// gateway keeps open. Both carry the gateway token.
+package phonelink
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+// Pattern is the route of a Hub on the appliance's HTTPS port.
+const Pattern = "/sip/v1/"
+
+const (
+	resolvePath = Pattern + "resolve"
+	eventsPath  = Pattern + "events"
+	linkPath    = Pattern + "link"
+
+	// Served by the gateway.
+	dialInPath  = "/link/dial-in"
+	dialPath    = "/link/dial"
+	adminPrefix = "/link/admin"
+
+	maxMessageBytes = 64 << 10
+	pingInterval    = 10 * time.Second
+)
+
+// DeriveToken returns the gateway token of the appliance or cluster with that seed.
+func DeriveToken(seed token.Seed) string {
+	key := seed.Derive("sip gateway").Key()
+	return "sipgw_" + base64.RawURLEncoding.EncodeToString(key[:])
+}
+
+// Reason is the cause of a Refusal.
+type Reason string
+
+// The reasons why a caller cannot enter or stay in a meeting.
+const (
+	Unknown     Reason = "unknown"     // no meeting has the code; the only reason that is a wrong guess
+	Locked      Reason = "locked"      // a host has locked the meeting
+	Ended       Reason = "ended"       // a host ended the meeting, or the room is closed
+	ZeroTrust   Reason = "zero-trust"  // the meeting's encryption (Zero-Trust or PERC) admits no telephone
+	Full        Reason = "full"        // the meeting or its waiting room is full
+	Denied      Reason = "denied"      // a host denied the caller, or the organization allows no guests
+	Removed     Reason = "removed"     // a host or the administrator removed the caller
+	Unavailable Reason = "unavailable" // the appliance or the gateway cannot be reached or has failed
+)
+
+// The reasons why a dial-out fails, besides Unavailable.
+const (
+	InvalidNumber Reason = "invalid-number" // not a number that can be called
+	NotAllowed    Reason = "not-allowed"    // the dial-out policy or a fraud rule forbids the number
+	LimitReached  Reason = "limit"          // a concurrency or daily cap is reached
+	NoRoute       Reason = "no-route"       // no trunk serves the number
+	Busy          Reason = "busy"
+	NoAnswer      Reason = "no-answer"
+	Declined      Reason = "declined"
+)
+
+// Refusal is an error with a Reason.
+type Refusal struct {
+	Reason Reason `json:"reason"`
+	Detail string `json:"detail,omitempty"` // for logs
+}
+
+// Error implements error.
+func (r *Refusal) Error() string {
+	if r.Detail == "" {
+		return "phonelink: refused: " + string(r.Reason)
+	}
+	return "phonelink: refused: " + string(r.Reason) + ": " + r.Detail
+}
+
+// ReasonOf classifies an error of Resolve, Join, Dial or client.Client.Err. It returns "" for nil
+// and Unavailable for an error that it does not know.
+func ReasonOf(err error) Reason {
+	if err == nil {
+		return ""
+	}
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return refusal.Reason
+	}
+	return classifyClientError(err)
+}
+
+func toRefusal(err error) *Refusal {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
+		return refusal
+	}
+	return &Refusal{Reason: ReasonOf(err), Detail: err.Error()}
+}
+
+// ResolveRequest names the meeting that a caller wants to enter, by Code or by Room.
+type ResolveRequest struct {
+	Code string `json:"code,omitempty"` // the ten digits
+	Room string `json:"room,omitempty"` // a room ID, for a route to a fixed room
+}
+
+// Ticket lets one telephone join one meeting. Pass it to Link.Join.
+type Ticket struct {
+	Room  string `json:"room"`
+	Token string `json:"token"` // a secret
+	// Required reports whether the meeting requires end-to-end encryption, in which case a caller
+	// that dials in waits for a host.
+	Required bool `json:"required,omitempty"`
+}
+
+// DialIn says how a gateway can be reached, and what it offers.
+type DialIn struct {
+	Numbers []Number `json:"numbers,omitempty"`
+	// SIPHost is the host, with a port unless it is 5060, in sip:CODE@host. If it begins with a
+	// colon, clients put the appliance's host name before it. Empty: no such address is shown.
+	SIPHost string `json:"sipHost,omitempty"`
+	// DialOut reports whether hosts are offered dial-out.
+	DialOut bool `json:"dialOut,omitempty"`
+}
+
+// Number is a dial-in number.
+type Number struct {
+	Number string `json:"number"`          // in E.164 form, with its "+"
+	Label  string `json:"label,omitempty"` // such as a city
+}
+
+// DialRequest is a host's request to call a telephone into a meeting.
+type DialRequest struct {
+	ID      string `json:"id"`
+	Number  string `json:"number"`            // as the host typed it; at most 128 bytes, not validated
+	Host    string `json:"host"`              // the host's participant ID
+	Account string `json:"account,omitempty"` // the opaque ID of the host's account; empty for a guest
+	Domain  string `json:"domain,omitempty"`  // the organization of that account
+	Ticket  Ticket `json:"ticket"`            // it bypasses the waiting room and the lock
+}
+
+// dialProgress is one line of the response to a DialRequest.
+type dialProgress struct {
+	Ringing  bool     `json:"ringing,omitempty"`
+	Answered bool     `json:"answered,omitempty"`
+	Refusal  *Refusal `json:"refusal,omitempty"`
+}
+
+// Event is something that a gateway reports for the activity log and webhooks. Its JSON form has
+// at most 64 KiB.
+type Event struct {
+	ID   string          `json:"id"` // set by Report; a retry can deliver an event twice
+	Type string          `json:"type"`
+	Time time.Time       `json:"time"` // set by Report if zero
+	Room string          `json:"room,omitempty"`
+	Data json.RawMessage `json:"data,omitempty"`
+}
