@@ -25,6 +25,7 @@ type Config struct {
 // Static holds the settings that are read only at startup.
 type Static struct {
 	Server     Server     `toml:"server" doc:"The web client, signaling and the admin interface."`
+	ACME       ACME       `toml:"acme" doc:"Automatic certificates (RFC 8555) for the host name in server.url, used by HTTPS and TURN."`
 	Media      Media      `toml:"media" doc:"Audio and video. All meetings share one UDP port."`
 	Encryption Encryption `toml:"encryption" doc:"End-to-end encryption of meetings."`
 	Store      Store      `toml:"store" doc:"The database for persistent state."`
@@ -102,13 +103,16 @@ type Live struct {
 // Server configures the TCP listeners and the data directory.
 type Server struct {
 	Listen      string   `toml:"listen" doc:"Listen address for HTTPS and WebSocket. An empty host means all IPv4 and IPv6 addresses."`
-	URL         string   `toml:"url" doc:"Public URL of the server, such as \"https://meet.example.org\"; behind a reverse proxy, the URL of the proxy. Links from the admin API start with it, the self-signed certificate includes its host name, and account tokens are accepted only for this URL."`
+	URL         string   `toml:"url" doc:"Public URL of the server, such as \"https://meet.example.org\"; behind a reverse proxy, the URL of the proxy. Links from the admin API start with it, the ACME or self-signed certificate is for its host name, and account tokens are accepted only for this URL."`
 	Embedders   []string `toml:"embedders" doc:"Origins, such as \"https://intranet.example.org\", that may embed the meeting room in a frame and join meetings with the SDK. Other origins are refused."`
 	AdminListen string   `toml:"admin_listen" doc:"Listen address of the admin interface (health checks, metrics and the admin API, over HTTPS). Keep it on loopback or an internal network."`
 	DataDir     string   `toml:"data_dir" doc:"Directory for the database, keys, tokens and certificates. Empty selects /var/lib/sotto for root, otherwise $XDG_STATE_HOME/sotto or ~/.local/state/sotto."`
 
-	TrustLoopback           bool `toml:"trust_loopback" doc:"Let requests from this host create meetings and use WHIP and WHEP without a token even though url names a non-loopback host. Do not enable this behind a reverse proxy on the same host: every visitor would count as local. Has no effect if url is empty or names a loopback host; such requests are then always trusted."`
-	MaxConnectionsPerSource int  `toml:"max_connections_per_source" doc:"Maximum open TCP connections to listen and admin_listen from one IPv4 address or IPv6 /64 (twice as many from one /48). A source is also refused once it holds as many connections as the file descriptor limit leaves for all others. Loopback is exempt. Behind a proxy or load balancer on another host, set 0 (no limit)."`
+	TrustLoopback           bool `toml:"trust_loopback" doc:"Let requests from this host create meetings and use WHIP and WHEP without a token even though url names a non-loopback host. Do not enable this behind a reverse proxy on the same host: every visitor would count as local. Such requests are trusted anyway if url is empty or names a loopback host, unless trusted_proxies includes loopback."`
+	MaxConnectionsPerSource int  `toml:"max_connections_per_source" doc:"Maximum open TCP connections to listen and admin_listen from one IPv4 address or IPv6 /64 (twice as many from one /48). A source is also refused once it holds as many connections as the file descriptor limit leaves for all others. Loopback and trusted_proxies are exempt; the limit then applies to the concurrent requests of each forwarded client."`
+
+	// The keys of embedded structs belong to the same table.
+	ServerNetwork
 }
 
 // Media configures the media port and its limits.
@@ -191,7 +195,7 @@ type Identity struct {
 
 // TLS selects the HTTPS certificate.
 type TLS struct {
-	CertFile string `toml:"cert_file" doc:"Certificate chain (PEM). If empty, a self-signed certificate is generated at the first start and reused."`
+	CertFile string `toml:"cert_file" doc:"Certificate chain (PEM). If empty, the certificate comes from ACME, or else is self-signed."`
 	KeyFile  string `toml:"key_file" doc:"Private key of the certificate (PEM)."`
 }
 
@@ -205,7 +209,8 @@ type Log struct {
 func Default() Config {
 	return Config{
 		Static: Static{
-			Server: Server{Listen: ":8443", Embedders: []string{}, AdminListen: "127.0.0.1:8444", MaxConnectionsPerSource: 4096},
+			Server: Server{Listen: ":8443", Embedders: []string{}, AdminListen: "127.0.0.1:8444", MaxConnectionsPerSource: 4096, ServerNetwork: defaultServerNetwork()},
+			ACME:   defaultACME(),
 			Media: Media{
 				Port:            8443,
 				PublicAddresses: []string{},

@@ -7,9 +7,13 @@ import (
 )
 
 // LoopbackTrusted reports whether requests from this host may create meetings and use WHIP and
-// WHEP without a token. A URL with a non-loopback host turns that off unless TrustLoopback is set:
-// a reverse proxy on the same host makes every visitor connect from loopback.
+// WHEP without a token. A URL with a non-loopback host, or a trusted proxy on loopback, turns that
+// off unless TrustLoopback is set: a reverse proxy on the same host makes every visitor connect from
+// loopback.
 func (s Server) LoopbackTrusted() bool {
+	if s.hasLocalProxy() {
+		return s.TrustLoopback
+	}
 	if s.URL == "" || s.TrustLoopback {
 		return true
 	}

@@ -79,6 +79,7 @@ func (c Config) validate() []Problem {
 			databases[d] = key
 		}
 	}
+	c.validateEdge(wrong)
 	c.Cluster.validate(wrong)
 	c.TURN.validate(wrong)
 	c.TURN.validateNetwork(wrong)

@@ -30,6 +30,9 @@ func (s *Source) CoversAddress(addr netip.Addr) bool {
 
 // selectCertificate implements tls.Config.GetCertificate.
 func (s *Source) selectCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if cert := s.findIssued(hello); cert != nil {
+		return cert, nil
+	}
 	if hello == nil || hello.ServerName != "" || hello.Conn == nil { // RFC 6066 §3: SNI never carries an address
 		return s.current.Load(), nil
 	}

@@ -1,6 +1,6 @@
-// Package tlscert supplies the certificate for the appliance's TLS listeners: either the
-// operator's, reloaded when its files change, or a self-signed one that is generated at first start
-// and stored.
+// Package tlscert supplies the certificate for the appliance's TLS listeners: the
+// operator's, reloaded when its files change; one that an ACME client passes to
+// [Source.SetIssuance]; or a self-signed one that is generated at first start and stored.
 //
 // Create a [Source] with [New] and pass [Source.TLSConfig] to the listeners.
 //
@@ -8,8 +8,6 @@
 //   - Replacing the certificate never requires closing a listener.
 //   - An unusable replacement is rejected, and the current certificate stays in use.
 //   - The self-signed key survives renewals, so clients that pin it keep trusting the appliance.
-//
-// ACME is out of scope.
 package tlscert
 
 import (
@@ -55,7 +53,11 @@ const lookEvery = 5 * time.Second
 type Source struct {
 	cfg     Config
 	log     *slog.Logger
-	current atomic.Pointer[tls.Certificate]
+	current atomic.Pointer[tls.Certificate] // from the files, or self-signed
+
+	fromFiles atomic.Bool
+	issuance  atomic.Pointer[Issuance] // nil without ACME
+	changed   atomic.Pointer[chan struct{}]
 
 	mu    sync.Mutex // guards the rest; never held during a handshake
 	files Files
@@ -86,8 +88,9 @@ func New(cfg Config, log *slog.Logger) (*Source, error) {
 // current certificate: TLS 1.2 or later, forward secrecy and AEAD only.
 func (s *Source) TLSConfig() *tls.Config {
 	return &tls.Config{
-		MinVersion:     tls.VersionTLS12,
-		GetCertificate: s.selectCertificate,
+		MinVersion:         tls.VersionTLS12,
+		GetCertificate:     s.selectCertificate,
+		GetConfigForClient: s.selectChallengeConfig,
 		// For TLS 1.2; those of TLS 1.3 are all good and not configurable.
 		CipherSuites: []uint16{
 			tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
@@ -100,8 +103,8 @@ func (s *Source) TLSConfig() *tls.Config {
 	}
 }
 
-// Leaf returns the certificate in use.
-func (s *Source) Leaf() *x509.Certificate { return s.current.Load().Leaf }
+// Leaf returns the certificate that clients of the public name receive.
+func (s *Source) Leaf() *x509.Certificate { return s.publicCertificate().Leaf }
 
 // Reload reads the files, or the self-signed certificate when none are named.
 // When they cannot be used the present certificate stays and the error says
@@ -122,12 +125,12 @@ func (s *Source) Reload(files Files) error {
 		return err
 	}
 	before := s.current.Swap(cert)
+	s.fromFiles.Store(files != Files{})
 	s.files, s.seen, s.byAddress = files, seen, nil
 	if before != nil && bytes.Equal(before.Leaf.Raw, cert.Leaf.Raw) {
 		return nil
 	}
-	s.log.Info("certificate in use", "subject", cert.Leaf.Subject.String(), "issuer", cert.Leaf.Issuer.String(),
-		"names", Names(cert.Leaf), "not_after", cert.Leaf.NotAfter)
+	s.announce(s.publicCertificate())
 	return nil
 }
 
@@ -158,7 +161,7 @@ func (s *Source) refresh() error {
 	files, seen := s.files, s.seen
 	s.mu.Unlock()
 	if files == (Files{}) {
-		if !due(s.Leaf(), s.cfg.Now()) {
+		if !due(s.current.Load().Leaf, s.cfg.Now()) {
 			return nil
 		}
 	} else if look(files) == seen {
