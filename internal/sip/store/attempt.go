@@ -1,0 +1,100 @@
+package store
+
+import (
+	"context"
+	"time"
+
+	db "github.com/sotto-edge/sotto/internal/store"
+)
+
+// AttemptWindow is how long dial-out attempts are kept, whatever the retention of CDRs.
+const AttemptWindow = 24 * time.Hour
+
+// Values of Attempt.State.
+const (
+	AttemptActive    = "active"
+	AttemptEnded     = "ended"
+	AttemptForbidden = "forbidden" // refused because of its destination
+)
+
+// Attempt is a dial-out as the caps and fraud rules see it.
+type Attempt struct {
+	ID          string
+	StartedAt   time.Time
+	User        string
+	Room        string
+	Number      string
+	State       string
+	RenewedAt   time.Time // when its gateway last reported it as active
+	BillSeconds int64     // of an ended call
+	Pardoned    bool      // fraud rules disregard it
+}
+
+var (
+	selectAttempts = Domain.Query(`SELECT id, started_at, requester, room, number, state, renewed_at, bill_seconds, pardoned
+		FROM sip_attempts WHERE started_at > ?`)
+	insertAttempt = Domain.Query(`INSERT INTO sip_attempts (id, started_at, requester, room, number, state, renewed_at, bill_seconds, pardoned)
+		VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)`)
+	renewAttempt      = Domain.Query(`UPDATE sip_attempts SET renewed_at = ? WHERE id = ?`)
+	endAttempt        = Domain.Query(`UPDATE sip_attempts SET state = 'ended', bill_seconds = ? WHERE id = ? AND state = 'active'`)
+	pardonUser        = Domain.Query(`UPDATE sip_attempts SET pardoned = 1 WHERE requester = ?`)
+	pardonDestination = Domain.Query(`UPDATE sip_attempts SET pardoned = 1 WHERE number LIKE ?`)
+	deleteAttempts    = Domain.Query(`DELETE FROM sip_attempts WHERE started_at <= ?`)
+)
+
+// AddAttempt passes the attempts of the last AttemptWindow to decide, and stores the new attempt in
+// the state that decide returns, or not at all for "". Both happen in one serializable transaction,
+// so concurrent gateways cannot exceed a cap. decide may run several times.
+func (s *Store) AddAttempt(ctx context.Context, a Attempt, decide func(history []Attempt) (state string)) error {
+	return s.db.Update(ctx, func(tx *db.Tx) error {
+		history, err := readAttempts(tx, a.StartedAt.Add(-AttemptWindow))
+		if err != nil {
+			return err
+		}
+		if state := decide(history); state != "" {
+			at := db.Micros(a.StartedAt)
+			_, err = tx.Exec(insertAttempt, a.ID, at, a.User, a.Room, a.Number, state, at)
+		}
+		return err
+	})
+}
+
+// Attempts returns the attempts that started after the given time.
+func (s *Store) Attempts(ctx context.Context, since time.Time) (history []Attempt, err error) {
+	err = s.db.View(ctx, func(tx *db.Tx) (err error) {
+		history, err = readAttempts(tx, since)
+		return err
+	})
+	return history, err
+}
+
+// RenewAttempts records that calls are still active.
+func (s *Store) RenewAttempts(ctx context.Context, ids []string, now time.Time) error {
+	return s.db.Update(ctx, func(tx *db.Tx) error {
+		for _, id := range ids {
+			if _, err := tx.Exec(renewAttempt, db.Micros(now), id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func readAttempts(tx *db.Tx, since time.Time) ([]Attempt, error) {
+	return db.All(tx, selectAttempts, []any{db.Micros(since)}, func(r db.Row) (a Attempt, err error) {
+		var started, renewed, pardoned int64
+		err = r.Scan(&a.ID, &started, &a.User, &a.Room, &a.Number, &a.State, &renewed, &a.BillSeconds, &pardoned)
+		a.StartedAt, a.RenewedAt, a.Pardoned = db.Time(started), db.Time(renewed), pardoned != 0
+		return a, err
+	})
+}
+
+func pardonAttempts(tx *db.Tx, kind, value string) (err error) {
+	switch kind {
+	case BlockUser:
+		_, err = tx.Exec(pardonUser, value)
+	case BlockDestination:
+		_, err = tx.Exec(pardonDestination, value+"%")
+	}
+	return err
+}

@@ -1,0 +1,141 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	db "github.com/sotto-edge/sotto/internal/store"
+)
+
+// MaxPage is the largest number of CDRs that one query returns.
+const MaxPage = 1000
+
+var (
+	insertCDR = Domain.Query(`INSERT INTO sip_cdrs (id, started_at, direction, trunk, room, caller, callee, body)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`)
+	selectCDRs = Domain.Query(`SELECT body FROM sip_cdrs
+		WHERE started_at >= ? AND started_at <= ? AND (started_at < ? OR id < ?)
+		AND (? = '' OR direction = ?) AND (? = '' OR trunk = ?) AND (? = '' OR room = ?)
+		AND (? = '' OR caller = ? OR callee = ?)
+		ORDER BY started_at DESC, id DESC LIMIT ?`)
+	deleteCDRs = Domain.Query(`DELETE FROM sip_cdrs WHERE id IN (SELECT id FROM sip_cdrs WHERE started_at < ? LIMIT 1000)`)
+)
+
+// Complete prepares the CDR of an ended call for storage. It sets BillSeconds, bounds text from the
+// network, and replaces a meeting code that was dialled as the number.
+func (c *CDR) Complete() {
+	if c.ID == "" {
+		c.ID = id.New("call")
+	}
+	for _, t := range []*time.Time{&c.StartedAt, &c.RingingAt, &c.AnsweredAt, &c.EndedAt} {
+		*t = t.UTC().Truncate(time.Millisecond)
+	}
+	if !c.AnsweredAt.IsZero() && c.EndedAt.After(c.AnsweredAt) {
+		c.BillSeconds = int64((c.EndedAt.Sub(c.AnsweredAt) + time.Second - 1) / time.Second)
+	}
+	if _, isCode := id.ParseCode(c.To); isCode && c.Direction == Inbound && !strings.HasPrefix(c.To, "+") {
+		c.To = "meeting-code"
+	}
+	for _, text := range []*string{
+		&c.CallID, &c.Account, &c.From, &c.To, &c.Room, &c.User, &c.Reason,
+		&c.Signaling.UserAgent, &c.Signaling.Asserted, &c.Signaling.Diversion,
+	} {
+		*text = cleanText(*text)
+	}
+}
+
+// AddCDR stores a completed CDR and ends the dial-out attempt with the same ID. Repeating it has no
+// effect.
+func (s *Store) AddCDR(ctx context.Context, c CDR) error {
+	body, err := json.Marshal(c)
+	if err != nil {
+		return fmt.Errorf("sip store: encode CDR: %w", err)
+	}
+	return s.db.Update(ctx, func(tx *db.Tx) error {
+		if _, err := tx.Exec(insertCDR, c.ID, db.Micros(c.StartedAt), c.Direction, c.Trunk, c.Room, c.From, c.To, string(body)); err != nil {
+			return err
+		}
+		if c.Direction != Outbound {
+			return nil
+		}
+		_, err := tx.Exec(endAttempt, c.BillSeconds, c.ID)
+		return err
+	})
+}
+
+// CDRFilter selects CDRs. Zero fields match everything.
+type CDRFilter struct {
+	Since, Until time.Time // of the start of the call; Until is exclusive
+	Direction    string
+	Trunk        string
+	Room         string
+	Number       string // calling or called
+	Cursor       string // from the previous page
+	Limit        int    // at most and by default MaxPage
+}
+
+// CDRs returns a page of CDRs, newest first, and the cursor of the next page, or "" after the last.
+func (s *Store) CDRs(ctx context.Context, f CDRFilter) (page []CDR, next string, err error) {
+	since, until, untilID := int64(0), int64(math.MaxInt64), ""
+	if !f.Since.IsZero() {
+		since = db.Micros(f.Since)
+	}
+	if !f.Until.IsZero() {
+		until = db.Micros(f.Until)
+	}
+	if f.Cursor != "" {
+		var micros string
+		micros, untilID, _ = strings.Cut(cleanText(f.Cursor), ".")
+		if until, err = strconv.ParseInt(micros, 10, 64); err != nil {
+			return nil, "", &settingError{ErrInvalid, "cursor is not from a previous page"}
+		}
+	}
+	if f.Limit <= 0 || f.Limit > MaxPage {
+		f.Limit = MaxPage
+	}
+	direction, trunk, room, number := cleanText(f.Direction), cleanText(f.Trunk), cleanText(f.Room), cleanText(f.Number)
+	args := []any{since, until, until, untilID, direction, direction, trunk, trunk, room, room, number, number, number, f.Limit + 1}
+	err = s.db.View(ctx, func(tx *db.Tx) (err error) {
+		page, err = db.All(tx, selectCDRs, args, func(r db.Row) (c CDR, err error) {
+			var body string
+			if err = r.Scan(&body); err == nil {
+				err = json.Unmarshal([]byte(body), &c)
+			}
+			return c, err
+		})
+		return err
+	})
+	if err != nil || len(page) <= f.Limit {
+		return page, "", err
+	}
+	last := page[f.Limit-1]
+	return page[:f.Limit], fmt.Sprintf("%d.%s", db.Micros(last.StartedAt), last.ID), nil
+}
+
+// Prune deletes CDRs beyond their retention, expired blocks and old dial-out attempts.
+func (s *Store) Prune(ctx context.Context, now time.Time) error {
+	for more := s.retention > 0; more; {
+		err := s.db.Update(ctx, func(tx *db.Tx) error {
+			n, err := tx.Exec(deleteCDRs, db.Micros(now.Add(-s.retention)))
+			more = n > 0
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	err := s.db.Update(ctx, func(tx *db.Tx) error {
+		_, err := tx.Exec(deleteAttempts, db.Micros(now.Add(-AttemptWindow)))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return s.deleteExpiredBlocks(ctx, now)
+}

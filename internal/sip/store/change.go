@@ -1,0 +1,193 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	db "github.com/sotto-edge/sotto/internal/store"
+)
+
+// Limits on the number of settings, which every gateway holds in memory.
+const (
+	maxTrunks  = 100
+	maxEntries = 5000 // routes, accounts and blocks, each
+)
+
+var (
+	upsertSetting = Domain.Query(`INSERT INTO sip_settings (kind, name, body, secret) VALUES (?, ?, ?, ?)
+		ON CONFLICT (kind, name) DO UPDATE SET body = excluded.body, secret = excluded.secret`)
+	deleteSetting = Domain.Query(`DELETE FROM sip_settings WHERE kind = ? AND name = ?`)
+)
+
+// PutTrunk creates or replaces a trunk. An empty password keeps the stored one.
+func (s *Store) PutTrunk(ctx context.Context, trunk Trunk) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		t := trunk
+		if i := slices.IndexFunc(current.Trunks, func(o Trunk) bool { return o.Name == t.Name }); i >= 0 {
+			if t.Username != "" {
+				t.Password = cmp.Or(t.Password, current.Trunks[i].Password)
+			}
+			if t.InboundUsername != "" {
+				t.InboundPassword = cmp.Or(t.InboundPassword, current.Trunks[i].InboundPassword)
+			}
+		} else if len(current.Trunks) >= maxTrunks {
+			return conflictf("there are already %d trunks", maxTrunks)
+		}
+		if err := prepareTrunk(&t, current); err != nil {
+			return err
+		}
+		secret := passwords{Password: t.Password, Inbound: t.InboundPassword}
+		t.Password, t.InboundPassword = "", ""
+		return s.writeSetting(tx, kindTrunk, t.Name, t, secret)
+	})
+}
+
+// DeleteTrunk deletes a trunk that no route names.
+func (s *Store) DeleteTrunk(ctx context.Context, name string) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		for _, r := range current.Routes {
+			if slices.Contains(r.Trunks, name) {
+				return conflictf("route %q uses trunk %q", r.Name, name)
+			}
+		}
+		return removeSetting(tx, kindTrunk, name)
+	})
+}
+
+// PutRoute creates or replaces a route.
+func (s *Store) PutRoute(ctx context.Context, route Route) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		r := route
+		if len(current.Routes) >= maxEntries && !slices.ContainsFunc(current.Routes, func(o Route) bool { return o.Name == r.Name }) {
+			return conflictf("there are already %d routes", maxEntries)
+		}
+		if err := prepareRoute(&r, current); err != nil {
+			return err
+		}
+		return s.writeSetting(tx, kindRoute, r.Name, r, passwords{})
+	})
+}
+
+// DeleteRoute deletes a route.
+func (s *Store) DeleteRoute(ctx context.Context, name string) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindRoute, name) })
+}
+
+// PutAccount creates or replaces a registrar account. An empty password keeps the stored one.
+func (s *Store) PutAccount(ctx context.Context, account Account) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		a := account
+		if i := slices.IndexFunc(current.Accounts, func(o Account) bool { return o.Username == a.Username }); i >= 0 {
+			a.Password = cmp.Or(a.Password, current.Accounts[i].Password)
+		} else if len(current.Accounts) >= maxEntries {
+			return conflictf("there are already %d accounts", maxEntries)
+		}
+		if err := validateAccount(a, current); err != nil {
+			return err
+		}
+		secret := passwords{Password: a.Password}
+		a.Password = ""
+		return s.writeSetting(tx, kindAccount, a.Username, a, secret)
+	})
+}
+
+// DeleteAccount deletes a registrar account.
+func (s *Store) DeleteAccount(ctx context.Context, username string) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error { return removeSetting(tx, kindAccount, username) })
+}
+
+// PutPolicy replaces the dial-out policy.
+func (s *Store) PutPolicy(ctx context.Context, p Policy) error {
+	if err := preparePolicy(&p); err != nil {
+		return err
+	}
+	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error {
+		return s.writeSetting(tx, kindPolicy, kindPolicy, p, passwords{})
+	})
+}
+
+// PutBlock creates or replaces the block with the same kind and value.
+func (s *Store) PutBlock(ctx context.Context, b Block) error {
+	if err := validateBlock(b); err != nil {
+		return err
+	}
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		if len(current.Blocks) >= maxEntries && b.Rule == "" {
+			return conflictf("there are already %d blocks", maxEntries)
+		}
+		return s.writeSetting(tx, kindBlock, b.Kind+" "+b.Value, b, passwords{})
+	})
+}
+
+// DeleteBlock deletes a block. The fraud rules then disregard the earlier attempts that it covered,
+// so that the next call does not restore it; those attempts still count towards the daily caps.
+func (s *Store) DeleteBlock(ctx context.Context, kind, value string) error {
+	return s.changeSettings(ctx, func(tx *db.Tx, _ *Snapshot) error {
+		if err := removeSetting(tx, kindBlock, kind+" "+value); err != nil {
+			return err
+		}
+		return pardonAttempts(tx, kind, value)
+	})
+}
+
+func (s *Store) deleteExpiredBlocks(ctx context.Context, now time.Time) error {
+	expired := func(b Block) bool { return !b.ActiveAt(now) }
+	if !slices.ContainsFunc(s.Snapshot().Blocks, expired) {
+		return nil
+	}
+	return s.changeSettings(ctx, func(tx *db.Tx, current *Snapshot) error {
+		for _, b := range current.Blocks {
+			if expired(b) {
+				if err := removeSetting(tx, kindBlock, b.Kind+" "+b.Value); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// changeSettings runs change on the latest settings and publishes the result.
+func (s *Store) changeSettings(ctx context.Context, change func(*db.Tx, *Snapshot) error) error {
+	err := s.db.Update(ctx, func(tx *db.Tx) error {
+		current, err := s.loadSnapshot(tx)
+		if err != nil {
+			return err
+		}
+		if err := change(tx, current); err != nil {
+			return err
+		}
+		_, err = tx.Exec(bumpRevision)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return s.Refresh(context.WithoutCancel(ctx))
+}
+
+func (s *Store) writeSetting(tx *db.Tx, kind, name string, value any, secret passwords) error {
+	body, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	plaintext, err := json.Marshal(secret)
+	if err != nil {
+		return err
+	}
+	row := settingRow{kind: kind, name: name, body: string(body)}
+	_, err = tx.Exec(upsertSetting, kind, name, row.body, s.aead.Seal(nil, nil, plaintext, row.additionalData()))
+	return err
+}
+
+func removeSetting(tx *db.Tx, kind, name string) error {
+	n, err := tx.Exec(deleteSetting, kind, cleanText(name))
+	if err == nil && n == 0 {
+		return fmt.Errorf("%s %q %w", kind, name, ErrNotFound)
+	}
+	return err
+}
