@@ -1,7 +1,7 @@
 // Package config defines and loads the server's TOML configuration. The tags of [Config] generate
 // the annotated file that `sotto config` prints.
 //
-// Call [LoadFile]. The package guarantees that:
+// Call [Read], which also applies the environment. The package guarantees that:
 //   - a file with an unknown key, a wrong type or an invalid value is rejected as a whole, and each
 //     problem is reported with its line and key;
 //   - an empty file is a working configuration for a single machine;
@@ -48,8 +48,8 @@ type TURN struct {
 	TLSListen       string   `toml:"tls_listen" doc:"Listen address for TURN over TLS and DTLS, which use the HTTPS certificate. Empty disables it."`
 	SharedPorts     bool     `toml:"shared_ports" doc:"Also serve TURN over UDP on media.port, and over TCP and TLS on server.listen."`
 	Realm           string   `toml:"realm" doc:"Authentication realm of users and secrets."`
-	Users           []string `toml:"users" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
-	Secrets         []string `toml:"secrets" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
+	Users           []string `toml:"users" secret:"true" doc:"Static credentials, each as \"name:password\", or as \"name:0xKEY\" with the hexadecimal MD5 of name:realm:password. Reloaded on SIGHUP."`
+	Secrets         []string `toml:"secrets" secret:"true" doc:"Shared secrets for time-limited credentials (coturn's static-auth-secret), at least 16 characters each. All of them are accepted, so a secret can be rotated. Reloaded on SIGHUP."`
 	RelayAddresses  []string `toml:"relay_addresses" doc:"Local addresses to relay from, one per address family. Empty selects the machine's first address of each family."`
 	FirstPort       int      `toml:"first_port" doc:"Lowest UDP or TCP port of relayed addresses; at least 1024."`
 	LastPort        int      `toml:"last_port" doc:"Highest port of relayed addresses."`
@@ -84,8 +84,8 @@ const (
 type Realm struct {
 	Name            string   `toml:"name"`
 	Serves          []string `toml:"serves"`
-	Users           []string `toml:"users"`
-	Secrets         []string `toml:"secrets"`
+	Users           []string `toml:"users" secret:"true"`
+	Secrets         []string `toml:"secrets" secret:"true"`
 	AllowPeers      []string `toml:"allow_peers"`
 	DenyPeers       []string `toml:"deny_peers"`
 	Allocations     int      `toml:"allocations"`
@@ -138,7 +138,7 @@ type Encryption struct {
 
 // Store selects the database.
 type Store struct {
-	Database string `toml:"database" doc:"PostgreSQL (15 or later) URL, such as postgres://user@host1,host2/name?sslmode=verify-full&passfile=FILE. List every node; the writable one is selected. Put the password in the passfile. Empty selects the SQLite file core.db in server.data_dir."`
+	Database string `toml:"database" secret:"true" doc:"PostgreSQL (15 or later) URL, such as postgres://user@host1,host2/name?sslmode=verify-full&passfile=FILE. List every node; the writable one is selected. Put the password in the passfile. Empty selects the SQLite file core.db in server.data_dir."`
 }
 
 // Activity configures the retention of the activity log.
@@ -161,7 +161,7 @@ type Recording struct {
 type Backup struct {
 	Keys            []string `toml:"keys" doc:"Public age keys (\"age1…\", from age-keygen) to encrypt backups to. Keep the private keys on another machine: a backup cannot be restored without one. Empty disables scheduled backups."`
 	To              []string `toml:"to" doc:"Destinations, each of which receives every backup. A destination is the absolute path of an existing directory, such as one on a mounted share, or a URL in an S3-compatible store, \"https://host/bucket/prefix\". Append ?region=NAME if the store does not report its region."`
-	CredentialsFile string   `toml:"credentials_file" doc:"File with the S3 credentials as ID:SECRET. They need permission to read, write, list and delete objects."`
+	CredentialsFile string   `toml:"credentials_file" file:"read" doc:"File with the S3 credentials as ID:SECRET. They need permission to read, write, list and delete objects."`
 	EveryHours      int      `toml:"every_hours" doc:"Hours between backups. Those that are not full backups are incremental: they hold the changes since the last full one."`
 	FullHours       int      `toml:"full_hours" doc:"Hours between full backups."`
 	KeepDays        int      `toml:"keep_days" doc:"Days to keep backups. The three newest full backups, and any that a kept incremental backup needs, are kept longer. Only this installation's backups are removed."`
@@ -169,34 +169,34 @@ type Backup struct {
 
 // Webhooks lists the receivers of meeting events.
 type Webhooks struct {
-	URLs []string `toml:"urls" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, or a recording starts or stops. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
+	URLs []string `toml:"urls" secret:"true" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, or a recording starts or stops. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
 }
 
 // KMS selects the key service that the server relays clients to.
 type KMS struct {
 	Domain         string   `toml:"domain" doc:"The organisation's email domain, in lower case. Keys cannot be moved to another domain. Empty disables the KMS."`
-	Database       string   `toml:"database" doc:"PostgreSQL URL of the child KMS, in the form of store.database. It needs its own role and database, and a passfile that only its user can read. A cluster requires it. Empty selects the SQLite file kms/kms.db in server.data_dir."`
+	Database       string   `toml:"database" secret:"true" doc:"PostgreSQL URL of the child KMS, in the form of store.database. It needs its own role and database, and a passfile that only its user can read. A cluster requires it. Empty selects the SQLite file kms/kms.db in server.data_dir."`
 	Socket         string   `toml:"socket" doc:"Unix socket of a KMS that is run separately on this machine (sotto kms serve). If this and relay_token_file are empty, the server runs a KMS as a child process with its own directory and, when started as root, its own user."`
 	Sealed         bool     `toml:"sealed" doc:"Start the child KMS sealed, so that it waits for key shares (sotto kms unseal). If false, it unseals itself with the key file kms-seal/key in server.data_dir."`
 	Peers          []string `toml:"peers" doc:"Key services of other organisations, each as \"example.net=wss://meet.example.net\". The child KMS fetches keys from them on behalf of its users."`
-	PeerRootsFile  string   `toml:"peer_roots_file" doc:"CA certificates (PEM) trusted for federated key services, and for the servers in front of them in addition to the system roots. Empty disables federation in both directions."`
+	PeerRootsFile  string   `toml:"peer_roots_file" file:"read" doc:"CA certificates (PEM) trusted for federated key services, and for the servers in front of them in addition to the system roots. Empty disables federation in both directions."`
 	RootsFile      string   `toml:"roots_file" doc:"CA certificates (PEM) of a KMS that is run separately. The identity service passes them on to clients."`
-	RelayTokenFile string   `toml:"relay_token_file" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
+	RelayTokenFile string   `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
 }
 
 // Identity selects the identity service whose accounts the server accepts.
 type Identity struct {
 	Domain         string `toml:"domain" doc:"Name of the identity service: the organisation's email domain, in lower case. Empty disables the identity service and accounts."`
-	Database       string `toml:"database" doc:"PostgreSQL URL of the child identity service, in the form of store.database. It needs its own role and database, and a passfile that only its user can read. A cluster requires it. Empty selects the SQLite file identity/identity.db in server.data_dir."`
+	Database       string `toml:"database" secret:"true" doc:"PostgreSQL URL of the child identity service, in the form of store.database. It needs its own role and database, and a passfile that only its user can read. A cluster requires it. Empty selects the SQLite file identity/identity.db in server.data_dir."`
 	Folder         string `toml:"folder" doc:"Socket directory of an identity service that is run separately on this machine (sotto identity serve). If this and relay_token_file are empty, the server runs an identity service as a child process."`
 	RootsFile      string `toml:"roots_file" doc:"CA certificates (PEM) of the identity service, which the server passes on to clients. Empty selects the service's self-signed certificate, identity/certificate.pem in server.data_dir."`
-	RelayTokenFile string `toml:"relay_token_file" doc:"File with a token of at least 16 characters that authenticates a remote identity service when it connects to this server. Requires roots_file. If empty, no remote identity service may connect."`
+	RelayTokenFile string `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote identity service when it connects to this server. Requires roots_file. If empty, no remote identity service may connect."`
 }
 
 // TLS selects the HTTPS certificate.
 type TLS struct {
-	CertFile string `toml:"cert_file" doc:"Certificate chain (PEM). If empty, the certificate comes from ACME, or else is self-signed."`
-	KeyFile  string `toml:"key_file" doc:"Private key of the certificate (PEM)."`
+	CertFile string `toml:"cert_file" file:"read" doc:"Certificate chain (PEM). If empty, the certificate comes from ACME, or else is self-signed."`
+	KeyFile  string `toml:"key_file" file:"read" doc:"Private key of the certificate (PEM)."`
 }
 
 // Log configures the level and format of the log.
@@ -246,7 +246,7 @@ func Default() Config {
 	}
 }
 
-// LoadFile reads and checks a file. An empty name is an empty file.
+// LoadFile reads and checks a file, without the environment. An empty name is an empty file.
 func LoadFile(name string) (Config, error) {
 	if name == "" {
 		return Default(), nil

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 var update = flag.Bool("update", false, "write the golden file anew")
@@ -124,9 +125,9 @@ func TestRefusedFiles(t *testing.T) {
 			[]string{"f.toml:3"},
 		},
 		{
-			"values", "[server]\nlisten = \"8443\"\nadmin_listen = \"meet.example.org:1\"\nurl = \"http://x\"\n\n[media]\nport = 70000\nmax_sessions = 0\npublic_addresses = [\n  \"198.51.100.7\",\n  \"198.51.100.7:8443\",\n  \"0.0.0.0\",\n]\n[log]\nformat = \"xml\"\nlevel = \"loud\"\n",
+			"values", "[server]\nlisten = \"https\"\nadmin_listen = \"meet.example.org:1\"\nurl = \"http://x\"\n\n[media]\nport = 70000\nmax_sessions = 0\npublic_addresses = [\n  \"198.51.100.7\",\n  \"198.51.100.7:8443\",\n  \"0.0.0.0\",\n]\n[log]\nformat = \"xml\"\nlevel = \"loud\"\n",
 			[]string{
-				`f.toml:2: server.listen: "8443": want host:port`,
+				`f.toml:2: server.listen: "https": want host:port`,
 				`f.toml:3: server.admin_listen: "meet.example.org:1": host must be a local IP address`,
 				`f.toml:4: server.url: "http://x": want https://`,
 				`f.toml:7: media.port: 70000: want a port from 0 to 65535`,
@@ -154,11 +155,11 @@ func TestRefusedFiles(t *testing.T) {
 			},
 		},
 		{
-			"engine", "[turn]\nengine = \"ebpf\"\ndeny_sources = [\"10.0.0.1\"]\n",
-			[]string{`f.toml:2: turn.engine: "ebpf": want auto, tcx, xdp, batch or off`, `f.toml:3: turn.deny_sources: "10.0.0.1": want a network`},
+			"engine", "[turn]\nengine = \"ebpf\"\ndeny_sources = [\"10.0.0\"]\n",
+			[]string{`f.toml:2: turn.engine: "ebpf": want auto, tcx, xdp, batch or off`, `f.toml:3: turn.deny_sources: "10.0.0": want a network`},
 		},
 		{
-			"unknown key of a realm", "[[turn.realms]]\nnam = \"x\"\n",
+			"unknown key of a realm", "[[turn.realms]]\nnam = \"x\"\nname = \"x\"\n",
 			[]string{"f.toml:2: turn.realms.nam: unknown key"},
 		},
 		{
@@ -166,16 +167,15 @@ func TestRefusedFiles(t *testing.T) {
 			[]string{`f.toml:3: kms.relay_token_file: set without domain`},
 		},
 		{
-			"a key service that is no domain", "[kms]\ndomain = \"Example.org\"\n",
-			[]string{`f.toml:2: kms.domain: "Example.org": want a domain name in lower case`},
+			"a key service that is no domain", "[kms]\ndomain = \"ann@example.org\"\n",
+			[]string{`f.toml:2: kms.domain: "ann@example.org": want a domain name in lower case`},
 		},
 		{
-			"embedders", "[server]\nembedders = [\"https://a.example\", \"http://localhost:5180\", \"https://a.example/\", \"https://*.example\", \"http://a.example\", \"https://a.example:443\", \"a.example\"]\n",
+			"embedders", "[server]\nembedders = [\"https://a.example\", \"http://localhost:5180\", \"https://a.example/x\", \"https://*.example\", \"http://a.example\", \"a.example\"]\n",
 			[]string{
-				`f.toml:2: server.embedders: "https://a.example/": want an origin`,
+				`f.toml:2: server.embedders: "https://a.example/x": want an origin`,
 				`f.toml:2: server.embedders: "https://*.example": want an origin`,
 				`f.toml:2: server.embedders: "http://a.example": want an origin`,
-				`f.toml:2: server.embedders: "https://a.example:443": want an origin`,
 				`f.toml:2: server.embedders: "a.example": want an origin`,
 			},
 		},
@@ -302,7 +302,7 @@ func FuzzLoad(f *testing.F) {
 			if err != nil {
 				t.Fatalf("accepted, but not when printed: %v", err)
 			}
-			if diff := cmp.Diff(c, again); diff != "" {
+			if diff := cmp.Diff(c, again, cmpopts.EquateEmpty()); diff != "" {
 				t.Fatalf("printed and read back (-want +got):\n%s", diff)
 			}
 		case !errors.As(err, &invalid) || len(invalid.Problems) == 0:

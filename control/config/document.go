@@ -2,77 +2,15 @@ package config
 
 import (
 	"fmt"
-	"iter"
 	"reflect"
 	"strconv"
 	"strings"
 )
 
-// section is a table of the document.
-type section struct {
-	name, doc string
-	live      bool
-	value     reflect.Value
-}
-
-// entry is a key of the document.
-type entry struct {
-	key   string // with its section: server.listen
-	doc   string
-	value reflect.Value
-}
-
-// sections yields the tables of a Config, or of one of its two parts, in
-// their order.
-func sections(of any) iter.Seq[section] {
-	return func(yield func(section) bool) {
-		parts := []reflect.Value{reflect.ValueOf(of)}
-		if c, whole := of.(Config); whole {
-			parts = []reflect.Value{reflect.ValueOf(c.Static), reflect.ValueOf(c.Live)}
-		}
-		for _, part := range parts {
-			for i := range part.NumField() {
-				f := part.Type().Field(i)
-				if !yield(section{
-					name: f.Tag.Get("toml"), doc: f.Tag.Get("doc"),
-					live: part.Type() == reflect.TypeFor[Live](), value: part.Field(i),
-				}) {
-					return
-				}
-			}
-		}
-	}
-}
-
-func (s section) entries() iter.Seq[entry] {
-	return func(yield func(entry) bool) {
-		for _, f := range reflect.VisibleFields(s.value.Type()) {
-			if f.Anonymous {
-				continue // its fields follow, as keys of the same table
-			}
-			if !yield(entry{key: s.name + "." + f.Tag.Get("toml"), doc: f.Tag.Get("doc"), value: s.value.FieldByIndex(f.Index)}) {
-				return
-			}
-		}
-	}
-}
-
-func entries(of any) iter.Seq[entry] {
-	return func(yield func(entry) bool) {
-		for s := range sections(of) {
-			for e := range s.entries() {
-				if !yield(e) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // Document returns c as an annotated TOML file.
 func Document(c Config) string {
 	var b strings.Builder
-	comment(&b, "Sotto configuration. Every key is shown with its default and may be omitted. `sotto config check FILE` validates a file.")
+	comment(&b, "Sotto configuration. Every key is shown with its default and may be omitted. `sotto config check FILE` validates a file. The environment variable SOTTO_SECTION_KEY, such as SOTTO_SERVER_URL, overrides a key.")
 	for s := range sections(c) {
 		b.WriteByte('\n')
 		comment(&b, s.doc)
@@ -82,34 +20,67 @@ func Document(c Config) string {
 		b.WriteString("[" + s.name + "]\n")
 		for e := range s.entries() {
 			b.WriteByte('\n')
-			comment(&b, e.doc)
 			_, key, _ := strings.Cut(e.key, ".")
-			b.WriteString(key + " = " + literal(e.value) + "\n")
+			if isSecret(e.tag) {
+				e.doc += " To read it from a file, set " + key + "_file instead."
+			}
+			comment(&b, e.doc)
+			b.WriteString(key + " = " + literal(e.value, e.tag, false) + "\n")
 		}
 	}
 	return b.String()
 }
 
-// literal writes a value as TOML. The kinds are those of the struct: another
-// one is a mistake in this package, which its tests show.
-func literal(v reflect.Value) string {
+// Effective returns the configuration as a TOML file with its secrets masked. A comment gives the
+// source of each value.
+func (r *Report) Effective() string {
+	var b strings.Builder
+	for s := range sections(r.Config) {
+		fmt.Fprintf(&b, "[%s]\n", s.name)
+		for e := range s.entries() {
+			from, source := r.origins[e.key], "default"
+			if from.variable != "" {
+				source = from.variable
+			} else if from.line > 0 {
+				source = fmt.Sprintf("%s:%d", r.File, from.line)
+			}
+			if from.secretFile != "" {
+				source += ", read from " + from.secretFile
+			}
+			fmt.Fprintf(&b, "%s = %s # %s\n", e.tag.Get("toml"), literal(e.value, e.tag, true), source)
+		}
+		b.WriteByte('\n')
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// literal writes the value of a field as TOML. It panics on a kind that no key may have.
+func literal(v reflect.Value, tag reflect.StructTag, mask bool) string {
+	var items []string
 	switch v.Kind() {
 	case reflect.String:
+		if mask && isSecret(tag) && v.String() != "" {
+			return `"********"`
+		}
 		return basicString(v.String())
 	case reflect.Int:
 		return strconv.FormatInt(v.Int(), 10)
+	case reflect.Float64:
+		text := strconv.FormatFloat(v.Float(), 'g', -1, 64)
+		if !strings.ContainsAny(text, ".e") {
+			text += ".0"
+		}
+		return text
 	case reflect.Bool:
 		return strconv.FormatBool(v.Bool())
 	case reflect.Slice:
-		items := make([]string, v.Len())
-		for i := range items {
-			items[i] = literal(v.Index(i))
+		for i := range v.Len() {
+			items = append(items, literal(v.Index(i), tag, mask))
 		}
 		return "[" + strings.Join(items, ", ") + "]"
 	case reflect.Struct:
-		items := make([]string, v.NumField())
-		for i := range items {
-			items[i] = v.Type().Field(i).Tag.Get("toml") + " = " + literal(v.Field(i))
+		for _, f := range listFields(v.Type()) {
+			items = append(items, f.Tag.Get("toml")+" = "+literal(v.FieldByIndex(f.Index), f.Tag, mask))
 		}
 		return "{ " + strings.Join(items, ", ") + " }"
 	}

@@ -1,25 +1,26 @@
 package config
 
 import (
-	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
-	"sort"
+	"io"
+	"os"
+	"reflect"
+	"slices"
 	"strings"
-
-	"github.com/pelletier/go-toml/v2"
-	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// Problem is one thing that is wrong with a file.
+// maxFileBytes limits a configuration file and a secret file.
+const maxFileBytes = 64 << 20
+
+// Problem is one error or warning about a configuration.
 type Problem struct {
-	Line int    // 0: nowhere in particular
-	Key  string // "" when it is not about a key
-	What string // what to do about it included
+	Line int    // 0: not about a line of the file
+	Key  string // empty: not about a key
+	What string // the fault and its remedy
 }
 
-// Invalid is the error of a file that was refused: all its problems, in order
-// of line.
+// Invalid is the error of a configuration that was refused: all its problems, in order of line.
 type Invalid struct {
 	File     string
 	Problems []Problem
@@ -29,153 +30,135 @@ type Invalid struct {
 func (e *Invalid) Error() string {
 	lines := make([]string, len(e.Problems))
 	for i, p := range e.Problems {
-		where := e.File
-		if p.Line > 0 {
-			where = fmt.Sprintf("%s:%d", e.File, p.Line)
-		}
-		if p.Key != "" {
-			where += ": " + p.Key
-		}
-		lines[i] = where + ": " + p.What
+		lines[i] = p.format(e.File, "")
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Load reads and checks a document; name is the file it came from. The error
-// of a document that is refused is an *Invalid.
+func (p Problem) format(file, severity string) string {
+	if p.Line > 0 {
+		file = fmt.Sprintf("%s:%d", file, p.Line)
+	}
+	return strings.Join(slices.DeleteFunc([]string{file, severity, p.Key, p.What}, func(s string) bool { return s == "" }), ": ")
+}
+
+// Report is the result of reading a configuration from a file and the environment.
+type Report struct {
+	File string
+	// Config may be used only if there are no Problems. A key with an unreadable value keeps its default.
+	Config Config
+	// Problems make the configuration invalid. Warnings are about valid settings that are unlikely
+	// to do what was intended. Both are in order of line.
+	Problems, Warnings []Problem
+
+	origins map[string]origin // by key, for the keys that were set
+}
+
+// origin says where a key was set.
+type origin struct {
+	line       int    // in the file; 0 for a variable
+	variable   string // the environment variable
+	secretFile string // the file that the line or the variable names
+}
+
+// Read reads and validates a file, which may be unnamed, and the SOTTO_ variables of environ, which
+// override it. It fails only if the file cannot be read: call [Report.Err] for the validation.
+func Read(file string, environ []string) (*Report, error) {
+	var document []byte
+	if file != "" {
+		var err error
+		if document, err = readLimited(file); err != nil {
+			return nil, fmt.Errorf("config: %w", err)
+		}
+	}
+	return newReport(file, document, environ), nil
+}
+
+// Load reads and validates a document, without the environment; name is the file that it came from.
+// The error of a document that is refused is an *Invalid.
 func Load(name string, document []byte) (Config, error) {
-	c := Default()
-	refuse := func(problems ...Problem) (Config, error) {
-		sort.SliceStable(problems, func(i, j int) bool { return problems[i].Line < problems[j].Line })
-		return Config{}, &Invalid{File: name, Problems: problems}
+	r := newReport(name, document, nil)
+	if err := r.Err(); err != nil {
+		return Config{}, err
 	}
-
-	err := toml.NewDecoder(bytes.NewReader(document)).DisallowUnknownFields().Decode(&c)
-	var unknown *toml.StrictMissingError
-	var wrong *toml.DecodeError
-	switch {
-	case errors.As(err, &unknown):
-		var problems []Problem
-		for i := range unknown.Errors {
-			e := &unknown.Errors[i]
-			line, _ := e.Position()
-			key := strings.Join(e.Key(), ".")
-			problems = append(problems, Problem{line, key, "unknown key" + suggestion(key)})
-		}
-		return refuse(problems...)
-	case errors.As(err, &wrong):
-		line, _ := wrong.Position()
-		return refuse(Problem{line, strings.Join(wrong.Key(), "."), strings.TrimPrefix(wrong.Error(), "toml: ")})
-	case err != nil:
-		return refuse(Problem{What: err.Error()})
-	}
-
-	problems := c.validate()
-	if len(problems) == 0 {
-		return c, nil
-	}
-	lines := keyLines(document)
-	for i := range problems {
-		problems[i].Line = lines[problems[i].Key]
-	}
-	return refuse(problems...)
+	return r.Config, nil
 }
 
-// keyLines returns the line of every key of a document that has been decoded
-// before, so that it parses.
-func keyLines(document []byte) map[string]int {
-	lines := map[string]int{}
-	var p unstable.Parser
-	p.Reset(document)
-	var table []string
-	for p.NextExpression() {
-		node := p.Expression()
-		var path []string
-		line := 0
-		for it := node.Key(); it.Next(); {
-			part := it.Node()
-			if line == 0 {
-				line = p.Shape(part.Raw).Start.Line
-			}
-			path = append(path, string(part.Data))
-		}
-		switch node.Kind {
-		case unstable.Table, unstable.ArrayTable:
-			table = path
-		case unstable.KeyValue:
-			path = append(table[:len(table):len(table)], path...)
-			inlineLines(&p, node.Value(), path, lines)
-		}
-		lines[strings.Join(path, ".")] = line
-	}
-	return lines
-}
-
-// inlineLines adds the keys of an inline table: server = { listen = ":1" }.
-func inlineLines(p *unstable.Parser, value *unstable.Node, path []string, lines map[string]int) {
-	if value.Kind != unstable.InlineTable {
-		return
-	}
-	for it := value.Children(); it.Next(); {
-		child := it.Node()
-		below := path[:len(path):len(path)]
-		line := 0
-		for key := child.Key(); key.Next(); {
-			below = append(below, string(key.Node().Data))
-			line = p.Shape(key.Node().Raw).Start.Line
-		}
-		lines[strings.Join(below, ".")] = line
-		inlineLines(p, child.Value(), below, lines)
-	}
-}
-
-// suggestion names the key that was perhaps meant, if one is near.
-func suggestion(key string) string {
-	best, distance := "", len(key)/3+1
-	consider := func(known string) {
-		if d := editDistance(key, known); d < distance {
-			best, distance = known, d
-		}
-	}
-	_, last := splitLast(key)
-	for s := range sections(Default()) {
-		consider(s.name)
-		for e := range s.entries() {
-			consider(e.key)
-			// The right key under the wrong section is a common slip too.
-			if _, name := splitLast(e.key); name == last && distance > 1 {
-				best, distance = e.key, 1
+func newReport(file string, document []byte, environ []string) *Report {
+	r := &Report{File: file, Config: Default(), origins: map[string]origin{}}
+	d := newDecoder(r)
+	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
+	d.decodeEnvironment(environ)
+	r.warnAboutValues()
+	normalize(&r.Config)
+	r.Refuse(r.Config.validate()...)
+	if len(r.Problems) == 0 { // the sections assume validated values
+		for s := range sections(&r.Config) {
+			if w, ok := s.value.Interface().(interface{ Warnings() []Problem }); ok {
+				r.Warn(w.Warnings()...)
 			}
 		}
 	}
-	if best == "" {
-		return "; `sotto config` lists all keys"
-	}
-	return "; did you mean " + best + "?"
+	return r
 }
 
-func splitLast(key string) (before, last string) {
-	i := strings.LastIndexByte(key, '.')
-	return key[:max(i, 0)], key[i+1:]
+// Err returns the problems as an *Invalid, or nil if there are none.
+func (r *Report) Err() error {
+	if len(r.Problems) == 0 {
+		return nil
+	}
+	return &Invalid{File: r.File, Problems: r.Problems}
 }
 
-// editDistance counts the characters to insert, remove or replace.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			replace := diagonal
-			if a[i] != b[j] {
-				replace++
+// Refuse adds problems, and locates those without a line by their key.
+func (r *Report) Refuse(problems ...Problem) { r.Problems = r.locate(r.Problems, problems) }
+
+// Warn adds warnings, and locates those without a line by their key.
+func (r *Report) Warn(warnings ...Problem) { r.Warnings = r.locate(r.Warnings, warnings) }
+
+func (r *Report) locate(list, added []Problem) []Problem {
+	for _, p := range added {
+		if o, ok := r.origins[p.Key]; ok && p.Line == 0 {
+			if p.Line = o.line; o.variable != "" {
+				p.What += " (set by " + o.variable + ")"
 			}
-			diagonal = row[j+1]
-			row[j+1] = min(replace, row[j+1]+1, row[j]+1)
 		}
+		list = append(list, p)
 	}
-	return row[len(b)]
+	slices.SortStableFunc(list, func(a, b Problem) int { return cmp.Compare(a.Line, b.Line) })
+	return list
+}
+
+// WriteWarnings writes one line for each warning, in the form of [Invalid.Error].
+func (r *Report) WriteWarnings(w io.Writer) {
+	for _, p := range r.Warnings {
+		fmt.Fprintln(w, p.format(r.File, "warning"))
+	}
+}
+
+// CheckFiles adds a problem for each key with the tag file:"read" whose file cannot be read.
+func (r *Report) CheckFiles() {
+	for e := range entries(&r.Config) {
+		visitStrings(e.value, e.tag, func(path reflect.Value, tag reflect.StructTag) {
+			if tag.Get("file") != "read" || path.String() == "" {
+				return
+			}
+			if _, err := readLimited(path.String()); err != nil {
+				r.Refuse(Problem{Key: e.key, What: err.Error()})
+			}
+		})
+	}
+}
+
+func readLimited(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if len(content) > maxFileBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB", name, maxFileBytes>>20)
+	}
+	return content, err
 }

@@ -8,7 +8,7 @@ import (
 
 // Streaming configures live streams to RTMP and HLS.
 type Streaming struct {
-	Destinations []string `toml:"destinations" doc:"Where hosts and the admin API may stream a meeting, each as NAME=TARGET. A target is an rtmp:// or rtmps:// URL, or the absolute path of a directory for HLS. If it ends in a slash, the host adds a stream key, which for HLS names a subdirectory. Empty disables streaming."`
+	Destinations []string `toml:"destinations" secret:"true" doc:"Where hosts and the admin API may stream a meeting, each as NAME=TARGET. A target is an rtmp:// or rtmps:// URL, or the absolute path of a directory for HLS. If it ends in a slash, the host adds a stream key, which for HLS names a subdirectory. Empty disables streaming."`
 	MaxStreams   int      `toml:"max_streams" doc:"Maximum number of concurrent streams on this node. Each encodes 720p video."`
 }
 

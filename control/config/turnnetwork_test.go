@@ -13,9 +13,9 @@ func TestNetworkKeys(t *testing.T) {
 		`media.public_addresses = [""]`:                                                 false,
 		`turn.additional_listen = [":80", "[::1]:3478"]`:                                true,
 		`turn.additional_listen = [":0"]`:                                               false,
-		`turn.additional_tls_listen = ["443"]`:                                          false,
+		`turn.additional_tls_listen = ["https"]`:                                        false,
 		`turn.default_address_family = "keep"`:                                          false,
-		`turn.trusted_proxies = ["10.0.0.5"]`:                                           false,
+		`turn.trusted_proxies = ["10.0.0"]`:                                             false,
 		`turn.nat_discovery_port = 3479`:                                                true,
 		`turn.nat_discovery_port = 3478`:                                                false,
 	} {
