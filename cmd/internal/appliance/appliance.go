@@ -69,7 +69,7 @@ func Run(ctx context.Context, opts Options) error {
 		case errors.Is(err, errRestart) || errors.Is(err, errLeftCluster):
 			return nil
 		default:
-			return err
+			return explainLowPort(err)
 		}
 	}
 }
@@ -133,6 +133,7 @@ type appliance struct {
 	release   chan struct{}
 
 	group    *run.Group
+	ingress  *ingress
 	cert     *tlscert.Source // of the HTTPS port
 	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
 	claim    databaseClaim
@@ -156,7 +157,7 @@ func (a *appliance) start(ctx context.Context) error {
 		return a.exclusive.Wait()
 	})
 	metrics := obs.NewMetrics(a.opts.Version)
-	a.metrics = metrics
+	a.metrics, a.ingress = metrics, newIngress(a.cfg.Server, a.log, metrics)
 	if err := a.openCluster(metrics); err != nil {
 		return err
 	}
@@ -166,7 +167,10 @@ func (a *appliance) start(ctx context.Context) error {
 	if a.cfg.Cluster.WitnessOnly {
 		return a.startWitness(metrics)
 	}
-	var err error
+	err := a.ingress.decideACME(a.cfg, a.dir)
+	if err != nil {
+		return err
+	}
 	if a.cert, err = tlscert.New(tlscert.Config{
 		Files: certFiles(a.cfg.TLS), Dir: datadir.TLS(a.dir), Names: a.publicNames(),
 	}, a.log.With("for", "meetings")); err != nil {
@@ -182,9 +186,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	limiter, timeouts := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log), new(httpserver.Timeouts)
-	httpserver.Expose(metrics, limiter, timeouts)
-	if a.port, err = listenHTTPS(&a.opts.Process.Sockets, a.cfg, a.cert, limiter); err != nil {
+	if a.port, err = listenHTTPS(&a.opts.Process.Sockets, a.cfg, a.cert, a.ingress.limiter); err != nil {
 		return err
 	}
 	obs.Expose(metrics, "sotto_port", func() (tcpmux.Stats, error) { return a.port.Stats(), nil })
@@ -206,12 +208,15 @@ func (a *appliance) start(ctx context.Context) error {
 	if err := a.shareServices(ctx); err != nil {
 		return err
 	}
-	a.public = httpserver.OnMux(a.port, a.cert, a.meetings.handler, timeouts, a.log)
+	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.proxies.Handler(a.meetings.handler), a.ingress.timeouts, a.log)
+	if err := a.startACME(); err != nil {
+		return err
+	}
 	adminPort, err := a.opts.Process.Sockets.Listen("admin", a.cfg.Server.AdminListen)
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
-	a.admin = httpserver.OnListener(limiter.Wrap(adminPort), adminCert, a.adminHandler(adminToken, metrics), timeouts, a.log)
+	a.admin = a.ingress.newAdminServer(adminPort, adminCert, a.adminHandler(adminToken, metrics))
 	a.meetings.url = a.url() // only known now, because the port may be 0
 	if err := a.startServicesAndBackups(metrics); err != nil {
 		return err
@@ -252,7 +257,7 @@ func listenHTTPS(sockets *upgrade.Sockets, cfg config.Config, cert *tlscert.Sour
 	if err != nil {
 		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
-	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
+	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP, PlainHTTP: true}), nil
 }
 
 func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) http.Handler {
@@ -387,6 +392,7 @@ func (a *appliance) reload() {
 		return
 	}
 	applyCredentials()
+	a.ingress.retryIssuance()
 	a.log.Info("configuration reloaded")
 	a.meetings.activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
 	if keys := listRestartKeys(a.cfg.Static, cfg.Static); len(keys) > 0 {

@@ -41,9 +41,7 @@ func (a *appliance) printBanner() {
 			fmt.Fprintf(&b, "  anyone could create meetings: set server.url to the public address.\n")
 		}
 	}
-	if a.cfg.TLS.CertFile == "" {
-		fmt.Fprintf(&b, "\n  The certificate is self-signed, so browsers show a warning on the first visit.\n")
-	}
+	b.WriteString(a.describeCertificate())
 	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
 	fmt.Fprint(a.opts.Stdout, b.String())
 	a.logServing()

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
-	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -38,8 +37,7 @@ func (a *appliance) startWitness(metrics *obs.Metrics) error {
 		Authorized: adminToken.Matches, Ready: a.ready, Metrics: metrics.Handler(), Cluster: nodes, Membership: nodes, Drains: a.replicas.drains,
 		Upgrader: witnessUpgrader{},
 	}, a.log)
-	limiter := httpserver.NewLimiter(a.cfg.Server.MaxConnectionsPerSource, a.log)
-	a.admin = httpserver.OnListener(limiter.Wrap(adminPort), adminCert, handler, new(httpserver.Timeouts), a.log)
+	a.admin = a.ingress.newAdminServer(adminPort, adminCert, handler)
 	a.group.Go("admin certificate", adminCert.Watch)
 	a.group.Go("reload", run.OnHangup(a.reloadWitness))
 	a.group.Go("admin", a.admin.Serve)

@@ -231,15 +231,15 @@ func (r turnCarrier) Send(p udp.Path, b []byte) {
 type turnPorts struct{ plain, secure, https uint16 }
 
 // turnURLs returns the URLs given to clients. Browsers reject self-signed certificates for TURN, so
-// turns: URLs are advertised only if the operator has configured a certificate.
-func turnURLs(cfg config.Config, addr netip.Addr, p turnPorts) []string {
+// turns: URLs are advertised only with a configured certificate or one that ACME has issued.
+func turnURLs(cfg config.Config, addr netip.Addr, p turnPorts, issued bool) []string {
 	host := addr.String()
 	if u, err := url.Parse(cfg.Server.URL); err == nil && u.Hostname() != "" {
 		host = u.Hostname()
 	}
 	hostPort := func(port uint16) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 	out := []string{"turn:" + hostPort(p.plain) + "?transport=udp", "turn:" + hostPort(p.plain) + "?transport=tcp"}
-	if cfg.TLS.CertFile == "" {
+	if cfg.TLS.CertFile == "" && !issued {
 		return out
 	}
 	if p.secure != 0 {

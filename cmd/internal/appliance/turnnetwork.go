@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/policy"
@@ -39,6 +40,7 @@ type turnNetwork struct {
 	listeners *turnListenerSet
 
 	applied turn.Addresses
+	issued  bool // clientURLs were built with an ACME certificate
 	info    atomic.Pointer[relayInfo]
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -111,21 +113,25 @@ func (n *turnNetwork) refresh(server *turn.Server) {
 	}
 	n.updatePolicies(local)
 	a := n.chooseAddresses(local)
-	if !reflect.DeepEqual(a, n.applied) {
+	if !reflect.DeepEqual(a, n.applied) || n.issued != n.hasIssuedCertificate() {
 		n.apply(server, a, local)
 		n.log.Info("TURN addresses changed", "urls", n.info.Load().clientURLs, "from4", a.Relay4, "from6", a.Relay6)
 	}
 	n.listeners.update(server, local, a.Discovery, time.Now())
 }
 
+func (n *turnNetwork) hasIssuedCertificate() bool {
+	return n.listeners.cert.Status().Origin == tlscert.OriginACME
+}
+
 func (n *turnNetwork) apply(server *turn.Server, a turn.Addresses, local []netip.Prefix) {
 	server.SetAddresses(a)
-	n.applied = a
+	n.applied, n.issued = a, n.hasIssuedCertificate()
 	cfg, ports := n.cfg.TURN, n.listeners.ports
 	host := chooseURLHost(cfg.Listen, a)
 	info := &relayInfo{
-		URLs:       dropDisabledURLs(cfg.TURNAccess, turnURLs(config.Config{}, host, turnPorts{plain: ports.plain})),
-		clientURLs: dropDisabledURLs(cfg.TURNAccess, turnURLs(n.cfg, host, ports)),
+		URLs:       dropDisabledURLs(cfg.TURNAccess, turnURLs(config.Config{}, host, turnPorts{plain: ports.plain}, false)),
+		clientURLs: dropDisabledURLs(cfg.TURNAccess, turnURLs(n.cfg, host, ports, n.issued)),
 		FirstPort:  uint16(cfg.FirstPort), LastPort: uint16(cfg.LastPort),
 	}
 	for _, family := range [][2]netip.Addr{{a.Relay4, a.Public4}, {a.Relay6, a.Public6}} {

@@ -21,17 +21,18 @@ import (
 
 // turnProcess holds the components of `sotto turn`.
 type turnProcess struct {
-	opts  Options
-	log   *slog.Logger
-	logs  *obs.LogControl
-	group *run.Group
-	cert  *tlscert.Source
-	relay *turnServer
-	admin *httpserver.Server // nil: the admin interface is off
+	opts    Options
+	log     *slog.Logger
+	logs    *obs.LogControl
+	group   *run.Group
+	cert    *tlscert.Source
+	relay   *turnServer
+	ingress *ingress
+	admin   *httpserver.Server // nil: the admin interface is off
 }
 
 // RunTURN serves TURN alone, whatever turn.enabled says, until the context ends or a component
-// fails. It opens the admin interface only if withAdmin is set, and no other port.
+// fails. It opens the admin interface only if withAdmin is set, and port 80 only for ACME.
 func RunTURN(ctx context.Context, opts Options, withAdmin bool) (err error) {
 	p := &turnProcess{opts: opts}
 	p.log, p.logs = obs.NewLogger(opts.Stderr)
@@ -54,7 +55,7 @@ func RunTURN(ctx context.Context, opts Options, withAdmin bool) (err error) {
 	if err == nil {
 		<-p.group.Context().Done()
 	}
-	return errors.Join(err, p.stop())
+	return errors.Join(explainLowPort(err), p.stop())
 }
 
 func (p *turnProcess) start(withAdmin bool) error {
@@ -71,6 +72,10 @@ func (p *turnProcess) start(withAdmin bool) error {
 	}
 	metrics := obs.NewMetrics(p.opts.Version)
 	if err := p.relay.open(cfg, p.cert, nil, nil, metrics); err != nil {
+		return err
+	}
+	p.ingress = newIngress(cfg.Server, p.log, metrics)
+	if err := p.startACME(); err != nil {
 		return err
 	}
 	p.group.Go("certificate", p.cert.Watch)
@@ -96,8 +101,7 @@ func (p *turnProcess) startAdmin(metrics *obs.Metrics) error {
 		return fmt.Errorf("server.admin_listen: %w", err)
 	}
 	handler := admin.New(admin.Config{Authorized: bearer.Matches, Metrics: metrics.Handler(), Relay: p.relay}, p.log)
-	limiter := httpserver.NewLimiter(server.MaxConnectionsPerSource, p.log)
-	p.admin = httpserver.OnListener(limiter.Wrap(l), cert, handler, new(httpserver.Timeouts), p.log)
+	p.admin = p.ingress.newAdminServer(l, cert, handler)
 	p.group.Go("admin certificate", cert.Watch)
 	p.group.Go("admin", p.admin.Serve)
 	return nil
@@ -134,6 +138,7 @@ func (p *turnProcess) reload() {
 		return
 	}
 	applyCredentials()
+	p.ingress.retryIssuance()
 	p.log.Info("configuration reloaded")
 	if keys := listRestartKeys(p.opts.Config.Static, cfg.Static); len(keys) > 0 {
 		p.log.Warn("some changes need a restart", "keys", keys)

@@ -22,6 +22,9 @@ import (
 // remain for all others. Loopback is neither limited nor counted: a reverse proxy on the same host
 // connects from there on behalf of all its clients.
 type Limiter struct {
+	// Exempt are the trusted proxies on other hosts. Set it before the first connection.
+	Exempt Networks
+
 	perSource int
 	capacity  int // connections of all limited sources together
 	log       *slog.Logger
@@ -72,6 +75,13 @@ func (l *Limiter) release(source netip.Prefix) {
 	l.open--
 }
 
+func (l *Limiter) recordRefusal(source netip.Prefix) {
+	refused := l.refused.Add(1)
+	l.warning.Do(func() {
+		l.log.Warn("connection refused: too many from one source", "source", source, "limit", l.perSource, "refused_total", refused)
+	})
+}
+
 type listener struct {
 	net.Listener
 	limiter *Limiter
@@ -86,17 +96,14 @@ func (ln *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		source := ratelimit.SourceOf(c.RemoteAddr().String())
-		if !source.IsValid() {
+		if peer, ok := c.RemoteAddr().(*net.TCPAddr); !source.IsValid() || ok && l.Exempt.Contains(peer.AddrPort().Addr()) {
 			return c, nil
 		}
 		if l.acquire(source) {
 			return &conn{Conn: c, limiter: l, source: source}, nil
 		}
-		refused := l.refused.Add(1)
+		l.recordRefusal(source)
 		_ = c.Close()
-		l.warning.Do(func() {
-			l.log.Warn("connection refused: too many from one source", "source", source, "limit", l.perSource, "refused_total", refused)
-		})
 	}
 }
 
