@@ -38,6 +38,10 @@ if [ "${1:-}" = compare ]; then
   )
 fi
 
+if [ "${1:-}" = operations ]; then
+  apt_packages+=(caddy) # reverse proxy recipe
+fi
+
 if [ "${1:-}" = soak ]; then
   apt_packages+=(patroni etcd-server) # automatic PostgreSQL failover
 fi

@@ -90,7 +90,7 @@ func (c Config) peerHTTPClient() (*http.Client, error) {
 		}
 		roots.AppendCertsFromPEM(text)
 	}
-	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}, nil
+	return &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}}}, nil
 }
 
 // holder returns the server's source of federated keys, or nil without peers.

@@ -23,9 +23,10 @@ const resolveInterval = 30 * time.Second
 
 // Relay keeps outbound connections to the appliances behind one URL.
 type Relay struct {
-	dialer door.Relay
-	host   string
-	tls    *tls.Config // nil: the system's roots
+	proxied bool
+	dialer  door.Relay
+	host    string
+	tls     *tls.Config // nil: the system's roots
 
 	lookup   func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	interval time.Duration
@@ -47,7 +48,7 @@ func (e Endpoint) Relays(name, domain string, log *slog.Logger) (relays []Relay,
 			return nil, err
 		}
 		tlsConfig = &tls.Config{RootCAs: pool}
-		client.Transport = &http.Transport{TLSClientConfig: tlsConfig}
+		client.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig}
 	}
 	for base := range strings.SplitSeq(e.Relay, ",") {
 		base = strings.TrimRight(strings.TrimSpace(base), "/")
@@ -58,9 +59,17 @@ func (e Endpoint) Relays(name, domain string, log *slog.Logger) (relays []Relay,
 		relays = append(relays, Relay{
 			dialer: door.Relay{Service: name, URL: base + "/" + name + "/" + domain + "/serve", Bearer: strings.TrimSpace(string(token)), Client: client, Log: log},
 			host:   parsed.Hostname(), tls: tlsConfig, lookup: net.DefaultResolver.LookupNetIP, interval: resolveInterval,
+			proxied: isProxied(*parsed),
 		})
 	}
 	return relays, nil
+}
+
+// isProxied reports whether HTTPS_PROXY or HTTP_PROXY applies to a WebSocket URL.
+func isProxied(u url.URL) bool {
+	u.Scheme = strings.Replace(u.Scheme, "ws", "http", 1)
+	proxy, err := http.ProxyFromEnvironment(&http.Request{URL: &u})
+	return proxy != nil || err != nil
 }
 
 // URL returns the URL that the Relay connects to.
@@ -76,6 +85,9 @@ func (r Relay) Serve(serve door.Serve) func(context.Context) error {
 			dialers.Go(func() { _ = dialer.Dialling(serve)(ctx) }) // it retries until ctx ends
 		}
 		start(ctx, r.dialer)
+		if r.proxied { // the proxy resolves the name, and must not be bypassed
+			return nil
+		}
 		connected := map[netip.Addr]context.CancelFunc{}
 		tick := time.NewTicker(r.interval)
 		defer tick.Stop()
