@@ -93,6 +93,9 @@ func (l *link) open(ctx context.Context, r wire.Join) (*wire.JoinOK, error) {
 			retries, deadline, inLobby = backoff{}, time.Now().Add(rejoinWindow), true
 		}
 		retry := isBrief(err) || inLobby && isTemporary(err)
+		if knocked && errors.Is(err, &wire.Error{Code: wire.InLobby}) { // the host that admitted a telephone has left
+			l.knockToken, retry = "", true
+		}
 		if !retry || time.Now().After(deadline) || !retries.wait(ctx, err) {
 			return nil, err
 		}

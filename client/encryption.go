@@ -75,8 +75,8 @@ type GroupMember struct {
 	Participant string
 	// Name is the participant's name at the time of joining.
 	Name string
-	// Connector is the kind of service, such as "recorder", if the member is one. AdmittedBy is then
-	// the participant ID of the host whose client added it.
+	// Connector is the kind of service, "recorder" or "telephone", if the member is one. AdmittedBy
+	// is then the participant ID of the host whose client added it.
 	Connector, AdmittedBy string
 }
 

@@ -149,11 +149,15 @@ func (a *roomAdmission) checkEntry(p Principal) *wire.Error {
 		return refuseMoved()
 	case a.room.closed:
 		return refuseEnding()
-	case p.admitted:
-		return nil
-	case a.policy.Locked:
+	case a.policy.Locked && !p.admitted:
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
-	case a.policy.Lobby:
+	}
+	if p.telephone.is {
+		if refusal := checkTelephone(a.room, p.telephone); refusal != nil {
+			return refusal
+		}
+	}
+	if a.policy.Lobby && !p.admitted {
 		return refuse(wire.InLobby, "a host must admit you", "send knock and wait")
 	}
 	return nil
@@ -206,7 +210,7 @@ func (a *roomAdmission) setPolicy(ctx context.Context, sess *Session, q *wire.Se
 	sess.moderated("door", nil)
 	r.log.Info("signaling: admission policy changed", slog.String("room", r.id), slog.Bool("lobby", q.Door.Lobby), slog.Bool("locked", q.Door.Locked))
 	if !q.Door.Lobby && !q.Door.Locked {
-		if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, string(sess.participant)); refusal != nil {
+		if _, refusal := r.lobby.resolveKnocks(ctx, nil, wire.LobbyAdmitted, decider{host: string(sess.participant)}); refusal != nil {
 			return nil, refusal
 		}
 	}

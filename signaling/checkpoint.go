@@ -19,7 +19,7 @@ import (
 //  3. Run `go test ./signaling -run TestCheckpointGolden -update-checkpoint`, which writes the golden
 //     file of the new version, and keep the previous file unchanged.
 const (
-	checkpointVersion       = 1
+	checkpointVersion       = 2
 	oldestCheckpointVersion = max(1, checkpointVersion-1)
 )
 

@@ -47,6 +47,9 @@ func (t *Tokens) verify(text string, a token.Audience, hint string) (token.Claim
 func (t *Tokens) Seat(_ context.Context, text string) (Principal, error) {
 	c, err := t.verify(text, token.Join, "get a new join token for the room")
 	if err != nil {
+		if p, ok := verifyTelephoneToken(t, text); ok {
+			return p, nil
+		}
 		return Principal{}, err
 	}
 	return Principal{Room: c.Room, Role: wire.Role(c.Role), Name: c.Name, ID: c.ID, Account: c.Subject, Domain: c.Domain, Metadata: c.Metadata}, nil

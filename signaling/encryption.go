@@ -53,6 +53,7 @@ func (e *roomEncryption) Count(o group.Occurrence) { e.room.svc.counters.e2ee[o]
 
 // schedule follows every call that changes the group.
 func (e *roomEncryption) schedule() {
+	endStrandedTelephones(e)
 	if e.changed != nil {
 		close(e.changed)
 		e.changed = nil
@@ -81,6 +82,10 @@ func (e *roomEncryption) nextChange() <-chan struct{} {
 
 func (e *roomEncryption) join(sess *Session) {
 	e.capable[string(sess.participant)] = sess
+	if sponsor := sess.principal.telephone.sponsor; sponsor != "" {
+		e.group.JoinTelephone(string(sess.participant), sponsor)
+		return
+	}
 	e.group.Join(string(sess.participant))
 }
 

@@ -14,7 +14,7 @@ import (
 // across a move. Those after it belong to one node: locks, timers, connections and rate limiters.
 var checkpointFields = map[string]string{
 	"signaling.room": "id members seated owners closed speakers recording metadata admission lobby chat reactions breakouts broadcast encryption" +
-		" | svc log users meeting output gate departed mu lingers",
+		" | svc log users meeting output gate departed mu lingers calls",
 	"signaling.Session": "id participant client resume direct broadcast since media principal name breakoutID languages reads seated ended remote events replies" +
 		" | svc room limiter roomEventLimiter turn gone link expiry absence", // expiry: see TestResumeWindowAfterTakeover
 	"signaling.mediaSession":        "dataAllowed tracks data offer offerSeq answered stream | session room changing endpoint",
@@ -22,7 +22,8 @@ var checkpointFields = map[string]string{
 	"signaling.eventLog":            "last kept bytes events step stepSeq |",
 	"signaling.replyCache":          "frames order bytes forgotten |",
 	"signaling.replied":             "id after |",
-	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass |",
+	"signaling.Principal":           "Room Role Name ID Account Domain Metadata admitted pass telephone |",
+	"signaling.telephone":           "is sponsor admission |",
 	"signaling.Pass":                "Room Role Holder ID |",
 	"signaling.Door":                "Door Barred |",
 	"signaling.roomAdmission":       "policy loaded | room updating",
@@ -43,7 +44,7 @@ var checkpointFields = map[string]string{
 	"lobby.Queue":       "entries | shares",                                          // counted again from the entries
 	"lobby.Entry":       "Knocker Source Resume Role Holder PassID | Hosted LastSeq", // the last two are per connection
 	"lobby.Decisions":   "list |",
-	"lobby.Decision":    "Knock Resume Holder State Pass Expires |",
+	"lobby.Decision":    "Knock Resume Holder State Pass Sponsor Expires |",
 	"chat.Log":          "messages textBytes lastID truncated |",
 	"chat.Message":      "ChatLine Author Breakout |",
 	"chat.Restrictions": "disabled |",
@@ -54,7 +55,7 @@ var checkpointFields = map[string]string{
 	"group.Group":       "roster policy causes commits transition | out reserved",
 	"group.Policy":      "Level ZeroTrust |",
 	"group.roster":      "members |",
-	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor |",
+	"group.member":      "id keyPackage hasLeaf keyed connected stalled demerits refusals resets addAt ackedStep sponsor telephone |",
 	"group.cause":       "key FallbackCause |",
 	"group.sequencer": "paused epoch epochAt committer receivers rejections staleLeaves tasks lastTask orderedAt taskDeadline nextAddAt regroupUntil" +
 		" | roster out",
@@ -65,7 +66,7 @@ var checkpointFields = map[string]string{
 	"wire.Track":          "ID Source Kind Codec Muted Simulcast Live Encrypted |",
 	"wire.RecordingState": "Active Since By Ended |",
 	"wire.Door":           "Lobby Locked |",
-	"wire.Knocker":        "Knock Name Since |",
+	"wire.Knocker":        "Knock Name Since Telephone |",
 	"wire.ChatLine":       "ID From Name Text At Edited Everywhere Sealed |",
 	"wire.Breakout":       "ID Name | Members", // never stored
 	"wire.FallbackCause":  "Kind Name |",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/id"
@@ -47,7 +48,8 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 	if p.Name != "" {
 		name = p.Name
 	}
-	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli()}
+	p.telephone = telephone{is: p.telephone.is} // a telephone that knocks has used up its dial-out
+	k := wire.Knocker{Knock: id.New("k_"), Name: name, Since: time.Now().UnixMilli(), Telephone: p.telephone.is}
 	if q.ResumeToken != "" {
 		if knock, ok := r.lobby.reattach(l, reqID, q.ResumeToken); ok {
 			s.exit(r) // the entry has its own reference
@@ -157,7 +159,7 @@ func (lb *roomLobby) contains(knock string) bool {
 // withdraw removes a client that has disconnected, or has joined without a host's decision, unless
 // its knock has moved to another connection than l.
 func (lb *roomLobby) withdraw(knock string, l *Link) {
-	lb.dequeue(knock, func(current *Link) bool { return current == l }, &wire.Lobby{State: wire.LobbyGone}, "")
+	lb.dequeue(knock, func(current *Link) bool { return current == l }, &wire.Lobby{State: wire.LobbyGone}, decider{})
 }
 
 func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (wire.Reply, *wire.Error) {
@@ -168,7 +170,8 @@ func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (w
 	if q.Refuse {
 		state, action = wire.LobbyRefused, "refuse"
 	}
-	missing, refusal := lb.resolveKnocks(ctx, q.Knocks, state, string(sess.participant))
+	by := decider{host: string(sess.participant), sponsors: q.Connectors && len(q.Knocks) > 0}
+	missing, refusal := lb.resolveKnocks(ctx, q.Knocks, state, by)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -176,12 +179,21 @@ func (lb *roomLobby) admit(ctx context.Context, sess *Session, q *wire.Admit) (w
 	return &wire.AdmitOK{Missing: missing}, nil
 }
 
+// decider is the host that resolves a knock; the zero value if none does.
+type decider struct {
+	host     string
+	sponsors bool // its client adds a telephone to the MLS group
+}
+
 // resolveKnocks gives the listed knocks their final state; an empty list means all. It returns the
-// ids that were not in the queue.
-func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state wire.LobbyState, by string) (missing []string, refusal *wire.Error) {
+// ids that were not in the queue. A telephone that needs a sponsor is not admitted without one.
+func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state wire.LobbyState, by decider) (missing []string, refusal *wire.Error) {
 	r := lb.room
 	r.mu.Lock()
 	entries, missing := lb.queue.Select(knocks)
+	if state == wire.LobbyAdmitted && !by.sponsors && r.encryption.group.CheckCause(wire.FallbackTelephone) != nil {
+		entries = slices.DeleteFunc(entries, func(e lobby.Entry) bool { return e.Telephone })
+	}
 	r.mu.Unlock()
 	for _, e := range entries {
 		outcome := &wire.Lobby{State: state, Hosted: true}
@@ -194,7 +206,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 		}
 		if lb.dequeue(e.Knock, nil, outcome, by) {
 			r.log.Info("signaling: lobby request resolved", slog.String("room", r.id), slog.String("knock", e.Knock),
-				slog.String("state", string(state)), slog.String("by", by))
+				slog.String("state", string(state)), slog.String("by", by.host))
 		}
 	}
 	return missing, nil
@@ -203,7 +215,7 @@ func (lb *roomLobby) resolveKnocks(ctx context.Context, knocks []string, state w
 // dequeue removes a client, announces the outcome and releases the client's reference to the room.
 // It reports false if the client was no longer waiting, or if a condition on its connection is not
 // nil and not met.
-func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *wire.Lobby, by string) bool {
+func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *wire.Lobby, by decider) bool {
 	r := lb.room
 	r.mu.Lock()
 	l := lb.links[knock]
@@ -213,12 +225,16 @@ func (lb *roomLobby) dequeue(knock string, condition func(*Link) bool, outcome *
 	}
 	e, _ := lb.queue.Remove(knock)
 	delete(lb.links, knock)
-	r.sendToHosts(&wire.KnockOver{Knock: knock, State: outcome.State, By: by})
+	r.sendToHosts(&wire.KnockOver{Knock: knock, State: outcome.State, By: by.host})
 	if outcome.State != wire.LobbyGone {
-		lb.decisions.Add(lobby.Decision{
+		decision := lobby.Decision{
 			Knock: knock, Resume: e.Resume, Holder: e.Holder, State: outcome.State, Pass: outcome.Pass,
 			Expires: time.Now().Add(r.svc.cfg.ResumeWindow),
-		}, lobbyFactor*r.svc.cfg.Participants)
+		}
+		if by.sponsors && e.Telephone {
+			decision.Sponsor = by.host
+		}
+		lb.decisions.Add(decision, lobbyFactor*r.svc.cfg.Participants)
 		lb.sendDecision(l, e.LastSeq+1, outcome)
 	}
 	r.mu.Unlock()

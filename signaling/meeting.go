@@ -159,7 +159,7 @@ func (m *Meeting) abandon() {
 		sess.end(ending{code: wire.CloseMoved, text: movedText})
 	}
 	for _, k := range knocks {
-		r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyGone}, "")
+		r.lobby.dequeue(k.Knock, nil, &wire.Lobby{State: wire.LobbyGone}, decider{})
 	}
 	s.log.Info("signaling: meeting abandoned", slog.String("room", r.id), slog.Int("sessions", len(sessions)))
 }

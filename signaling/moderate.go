@@ -66,6 +66,8 @@ func (m moderation) resolveTargets() ([]*Session, *wire.Error) {
 		return nil, refuse(wire.BadRequest, "you cannot moderate yourself", "use mute or leave")
 	case target.broadcast != nil && m.Action != wire.ActionRemove:
 		return nil, refuse(wire.BadRequest, "this roster entry is the broadcast, not a participant", "use remove to end the broadcast")
+	case target.principal.telephone.is && (m.Action == wire.ActionMakeHost || m.Action == wire.ActionMakeCaptioner):
+		return nil, refuse(wire.BadRequest, "a telephone cannot have another role", "")
 	}
 	return []*Session{target}, nil
 }

@@ -47,6 +47,7 @@ type room struct {
 	breakouts  roomBreakouts
 	broadcast  roomBroadcast
 	encryption roomEncryption
+	calls      roomCalls
 }
 
 func newRoom(s *Service, id string) *room {
@@ -98,7 +99,7 @@ func (r *room) disconnectAll(ctx context.Context, knocks wire.LobbyState, how en
 	r.closed = true
 	members := slices.Collect(maps.Values(r.members))
 	r.mu.Unlock()
-	_, _ = r.lobby.resolveKnocks(ctx, nil, knocks, "") // only an admission can fail
+	_, _ = r.lobby.resolveKnocks(ctx, nil, knocks, decider{}) // only an admission can fail
 	for _, sess := range members {
 		sess.end(how)
 	}
@@ -210,6 +211,7 @@ func (r *room) unseat(m *Session, reason wire.LeftReason) {
 		delete(r.owners, t.ID)
 	}
 	r.reactions.board.Remove(string(m.participant))
+	r.calls.cancelAll(m)
 	m.departed(reason)
 	r.lobby.updateHosted()
 	if len(r.seated) == 0 && r.lingers != nil {

@@ -200,6 +200,11 @@ func codePrincipal(c *plain.Coder, p *Principal) {
 	plain.Text(c, &p.pass.Role)
 	plain.Text(c, &p.pass.Holder)
 	plain.Text(c, &p.pass.ID)
+	if !c.Before(2) {
+		c.Bool(&p.telephone.is)
+		plain.Text(c, &p.telephone.sponsor)
+		plain.Text(c, &p.telephone.admission)
+	}
 }
 
 func codeTrack(c *plain.Coder, t *wire.Track) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"time"
 
@@ -163,9 +164,13 @@ func (s *Schedule) Calendar(ctx context.Context, room, origin string) ([]byte, e
 		return nil, err
 	}
 	link := origin + "/m/" + e.room + policy.LinkFragment()
+	var dialIn wire.DialIn
+	if u, err := url.Parse(origin); err == nil {
+		dialIn = FindDialIn(ctx, s.svc, u.Hostname())
+	}
 	return ical.Append(nil, ical.Event{
 		UID: e.uid, Stamp: time.Now(), Start: series.Starts[0], End: series.Starts[0].Add(e.length()),
-		Summary: e.Title, Description: link + "\n" + e.code, URL: link,
+		Summary: e.Title, Description: link + "\n" + e.code + DescribeDialIn(dialIn, e.code, policy), URL: link,
 		Recurrence: ical.Recurrence{Rule: series.Rule, Zone: series.Zone, FirstLocal: series.FirstLocal, Last: series.Last()},
 	}), nil
 }

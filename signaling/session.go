@@ -113,6 +113,13 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	sess.resume, sess.media.dataAllowed = sha256.Sum256([]byte(terms.secret)), terms.data
 	terms.e2ee = r.E2EE == wire.E2EEVersion
 	cause := wire.FallbackClient
+	if p.telephone.is {
+		if !terms.e2ee {
+			s.exit(room)
+			return refuse(wire.BadRequest, "a telephone must declare e2ee", "")
+		}
+		terms.e2ee, cause = p.telephone.sponsor != "", wire.FallbackTelephone
+	}
 	if terms.e2ee || r.PERC != "" {
 		cause = ""
 	}
@@ -178,6 +185,12 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 		return p, nil, refusal
 	}
 	r.admission.applyRejoinToken(ctx, &p, pass)
+	if p.telephone.is {
+		if p.telephone, refusal = findSponsor(r, p, pass != ""); refusal != nil {
+			s.exit(r)
+			return p, nil, refusal
+		}
+	}
 	if err = s.cfg.Policy.Join(ctx, p); err != nil {
 		s.exit(r)
 		return p, nil, s.public(err, "check the permission to join")
@@ -225,6 +238,11 @@ func (sess *Session) reserve(cause wire.FallbackKind, percResource string) *wire
 	r := sess.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if sess.principal.telephone.is { // its refusals precede those for other clients
+		if refusal := r.admission.checkEntry(sess.principal); refusal != nil {
+			return refusal
+		}
+	}
 	if refusal := r.encryption.checkPERC(percResource, sess.principal.Role); refusal != nil {
 		return refusal
 	}
@@ -266,6 +284,7 @@ func (sess *Session) sit(l *Link, reqID int64, endpoint Endpoint, publish []sfu.
 		Recording: r.recording, CanRecord: sess.svc.cfg.Recorder != nil,
 		Pass: t.pass, Door: r.admission.policy.Door, Breakouts: r.breakouts.describe(sess.principal.Role == wire.RoleHost), Metadata: r.metadata,
 		Encryption: r.encryption.group.State(), PERC: r.encryption.percMeeting() != "",
+		AdmittedBy: sess.principal.telephone.sponsor, Admission: sess.principal.telephone.admission,
 	}
 	if t.e2ee {
 		r.encryption.join(sess)
@@ -471,7 +490,10 @@ func (sess *Session) describe() wire.Participant {
 		Broadcast: sess.broadcast != nil,
 		Tracks:    make([]wire.Track, 0, len(sess.media.tracks)), Data: sess.media.data,
 		Hand: signals.HandRaisedAt, Spotlight: signals.Spotlight, Quiet: sess.room.chat.disabledFor(sess), Captions: slices.Clone(sess.languages),
-		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata,
+		Domain: sess.principal.Domain, Metadata: sess.principal.Metadata, Telephone: sess.principal.telephone.is,
+	}
+	if sess.principal.telephone.sponsor != "" {
+		p.Connector = wire.ConnectorTelephone
 	}
 	for _, t := range sess.media.tracks {
 		p.Tracks = append(p.Tracks, *t)

@@ -72,8 +72,9 @@ type Principal struct {
 	Domain   string // mail domain of the account; empty: a guest
 	Metadata string // application data set by the token's issuer
 
-	admitted bool // exempt from the lobby and the lock
-	pass     Pass // claims of the rejoin token
+	admitted  bool // exempt from the lobby and the lock
+	pass      Pass // claims of the rejoin token
+	telephone telephone
 }
 
 // Person returns an id that is the same for all consecutive sessions of one person in the room, and

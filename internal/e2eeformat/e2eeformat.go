@@ -79,6 +79,8 @@ type Credential struct {
 	// Connector is the kind of service, if the member is one, and AdmittedBy its host's participant ID.
 	Connector  string `json:"connector,omitempty"`
 	AdmittedBy string `json:"admittedBy,omitempty"`
+	// Admission is, for a telephone, the ID of the knock or call that the host agreed to.
+	Admission string `json:"admission,omitempty"`
 }
 
 // Encode returns the credential as JSON.
@@ -102,6 +104,7 @@ func ParseCredential(data []byte) (Credential, error) {
 	if _, isConnector := fields["connector"]; isConnector {
 		c.Connector, _ = fields["connector"].(string)
 		c.AdmittedBy, _ = fields["admittedBy"].(string)
+		c.Admission, _ = fields["admission"].(string)
 		if c.Connector == "" || c.AdmittedBy == "" {
 			return Credential{}, errors.New("e2ee: malformed credential of a connector")
 		}

@@ -36,6 +36,10 @@ const (
 	Ingest Audience = "ingest" // publish into a room over WHIP
 	View   Audience = "view"   // watch a room over WHEP
 
+	// Telephone is Join for a caller of a SIP gateway. After a dial-out, Subject is the participant ID
+	// of the host and Device the ID of the call.
+	Telephone Audience = "telephone"
+
 	KMS   Audience = "kms"   // open a channel to the KMS of one's own domain
 	Cloud Audience = "cloud" // use the services that see no content
 )

@@ -39,11 +39,12 @@ const (
 	FallbackWHIP      FallbackKind = "whip"      // a WHIP publisher
 	FallbackWHEP      FallbackKind = "whep"      // WHEP viewers
 	FallbackRecording FallbackKind = "recording" // the node records the meeting
+	FallbackTelephone FallbackKind = "telephone" // a caller that no host has admitted
 )
 
 // Values returns the kinds of fallback causes.
 func (FallbackKind) Values() []string {
-	return []string{"policy", "client", "whip", "whep", "recording"}
+	return []string{"policy", "client", "whip", "whep", "recording", "telephone"}
 }
 
 // ResetReason says why a client is out of the MLS group.

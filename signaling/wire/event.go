@@ -180,8 +180,11 @@ type Participant struct {
 	// viewers.
 	Broadcast bool `json:"broadcast,omitempty"`
 	// Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys.
-	// The only kind is "recorder". It is listed in every breakout room and cannot be moderated.
+	// A "recorder" is listed in every breakout room and cannot be moderated. A "telephone" is
+	// otherwise an ordinary participant.
 	Connector string `json:"connector,omitempty"`
+	// Whether the participant is a caller of a SIP gateway.
+	Telephone bool `json:"telephone,omitempty"`
 	// State of the participant's data channels; omitted if there are none.
 	Data DataState `json:"data,omitempty"`
 	// Time at which the hand was raised, in Unix milliseconds; omitted while it is down. Values are

@@ -30,6 +30,9 @@ type Admit struct {
 	Knocks []string `json:"knocks,omitempty" limit:"64 items"`
 	// Deny them instead of admitting them.
 	Refuse bool `json:"refuse,omitempty"`
+	// The client will add the telephones among the listed knocks to the MLS group, as connectors.
+	// Otherwise they cause a fallback, or keep waiting if the meeting allows none.
+	Connectors bool `json:"connectors,omitempty"`
 }
 
 // AdmitOK confirms the request.
@@ -70,6 +73,8 @@ type Knocker struct {
 	Name  string `json:"name"`
 	// Time of the knock in Unix milliseconds.
 	Since int64 `json:"since"`
+	// Whether the client is a caller of a SIP gateway.
+	Telephone bool `json:"telephone,omitempty"`
 }
 
 // Knocked notifies the hosts that a client has entered the lobby.

@@ -44,6 +44,11 @@ type JoinOK struct {
 	Encryption EncryptionState `json:"encryption"`
 	// Whether this is a PERC meeting. It then has no MLS group.
 	PERC bool `json:"perc,omitempty"`
+	// For a telephone that joins the MLS group as a connector: the values of these fields in its
+	// credential. A telephone without them sends no KeyPackage and uses plaintext.
+	AdmittedBy string `json:"admittedBy,omitempty"`
+	// See admittedBy.
+	Admission string `json:"admission,omitempty"`
 }
 
 // ResumeOK confirms a resume. All events after the request's lastSeq follow.

@@ -70,7 +70,7 @@ func Requests() []Request {
 		&Join{}, &Resume{}, &Knock{}, &Publish{}, &Unpublish{}, &Subscribe{}, &Unsubscribe{}, &View{}, &Data{}, &Answer{}, &Mute{}, &Moderate{},
 		&Admit{}, &SetDoor{}, &SetMetadata{}, &BreakoutOpen{}, &BreakoutClose{}, &BreakoutMove{}, &RecordStart{}, &RecordStop{}, &Chat{},
 		&ChatEdit{}, &ChatDelete{}, &History{}, &Hand{}, &React{}, &Rename{}, &Caption{}, &Captions{}, &Restart{}, &Leave{}, &EndMeeting{}, &Ping{},
-		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{},
+		&SetEncryption{}, &E2EEKey{}, &E2EECommit{}, &E2EEReady{}, &E2EEReset{}, &Dial{}, &CancelDial{},
 	}
 }
 
@@ -80,7 +80,7 @@ func Replies() []Reply {
 		&JoinOK{}, &ResumeOK{}, &KnockOK{}, &PublishOK{}, &UnpublishOK{}, &SubscribeOK{}, &UnsubscribeOK{}, &ViewOK{}, &DataOK{}, &AnswerOK{},
 		&MuteOK{}, &ModerateOK{}, &AdmitOK{}, &SetDoorOK{}, &SetMetadataOK{}, &BreakoutOpenOK{}, &BreakoutCloseOK{}, &BreakoutMoveOK{}, &RecordStartOK{}, &RecordStopOK{}, &ChatOK{},
 		&ChatEditOK{}, &ChatDeleteOK{}, &HistoryOK{}, &HandOK{}, &ReactOK{}, &RenameOK{}, &CaptionOK{}, &CaptionsOK{}, &RestartOK{}, &LeaveOK{}, &EndMeetingOK{}, &PingOK{}, &Failure{},
-		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{},
+		&SetEncryptionOK{}, &E2EEKeyOK{}, &E2EECommitOK{}, &E2EEReadyOK{}, &E2EEResetOK{}, &DialOK{}, &CancelDialOK{},
 	}
 }
 
@@ -90,6 +90,6 @@ func Events() []Event {
 		&Offer{}, &Slots{}, &Demand{}, &Quality{}, &DataClosed{}, &Media{}, &Joined{}, &Left{}, &Updated{}, &TrackAdded{}, &TrackRemoved{}, &TrackMuted{},
 		&TrackLive{}, &Speaker{}, &Recording{}, &ChatLine{}, &Removed{}, &Closing{},
 		&Lobby{}, &Knocked{}, &KnockOver{}, &DoorChanged{}, &MetadataChanged{}, &ChatEdited{}, &ChatDeleted{}, &Reaction{}, &RoleChanged{}, &CaptionLine{}, &Breakouts{}, &Moved{},
-		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{},
+		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{},
 	}
 }

@@ -306,6 +306,7 @@ func TestDocumentation(t *testing.T) {
 	check("POST /api/v1/schedule", &wire.ScheduledMeeting{})
 	check("GET /api/v1/schedule", &wire.Schedule{})
 	check("GET /api/v1/address", &wire.ShareAddress{})
+	check("GET /api/v1/dial-in", &wire.DialIn{})
 	check("POST /api/v1/codes", &wire.FindRequest{})
 	check("POST /api/v1/codes", &wire.FindReply{})
 	check("POST /api/v1/meetings/{room}/watch-token", &wire.WatchRequest{})
@@ -314,6 +315,7 @@ func TestDocumentation(t *testing.T) {
 		wire.Code("").Values(), wire.Source("").Values(), wire.Action("").Values(), wire.Role("").Values(), wire.Kind("").Values(),
 		wire.MediaState("").Values(), wire.Grade("").Values(), wire.LeftReason("").Values(), wire.RemovedReason("").Values(), wire.RecordingEnd("").Values(),
 		wire.DataState("").Values(), wire.DataReason("").Values(), wire.LobbyState("").Values(), wire.Recurrence("").Values(), wire.ShareProblem("").Values(),
+		wire.CallState("").Values(),
 	} {
 		for _, v := range values {
 			if !strings.Contains(string(page), "`"+v+"`") {

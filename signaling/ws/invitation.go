@@ -50,7 +50,7 @@ func (h *Handler) invitation(w http.ResponseWriter, r *http.Request) {
 	e.UID = room + "-" + strconv.FormatInt(e.Start.Unix(), 10) + "@sotto" // a room can have many meetings
 	e.Description = e.URL
 	if code != "" {
-		e.Description += "\n" + code
+		e.Description += "\n" + code + signaling.DescribeDialIn(h.findDialIn(r), code, policy)
 	}
 	writeCalendar(w, ical.Append(nil, e))
 }

@@ -82,6 +82,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 		{http.MethodGet, "/api/v1/meetings/{room}/invitation.ics", h.invitation},
 		{http.MethodPost, "/api/v1/codes", h.findRoom},
 		{http.MethodGet, "/api/v1/address", h.serveShareAddress},
+		{http.MethodGet, "/api/v1/dial-in", h.serveDialIn},
 	} {
 		h.mux.HandleFunc(call.method+" "+call.path, call.handle)
 		h.mux.HandleFunc(call.path, wrongMethod(call.method))
@@ -95,7 +96,7 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 
 // Patterns are the paths to mount the Handler at.
 func Patterns() []string {
-	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address"}
+	return []string{"/ws", "/api/v1/meetings", "/api/v1/meetings/", "/api/v1/codes", "/api/v1/schedule", "/api/v1/address", "/api/v1/dial-in"}
 }
 
 // ServeHTTP implements http.Handler.

@@ -250,6 +250,11 @@ export interface AdmitRequest {
   knocks?: string[];
   /** Deny them instead of admitting them. */
   refuse?: boolean;
+  /**
+   * The client will add the telephones among the listed knocks to the MLS group, as connectors. Otherwise they cause a
+   * fallback, or keep waiting if the meeting allows none.
+   */
+  connectors?: boolean;
 }
 
 /**
@@ -489,6 +494,25 @@ export interface E2EEResetRequest {
   epoch: number;
 }
 
+/**
+ * DialRequest calls a telephone into the meeting. Call events report the progress. In an end-to-end encrypted meeting,
+ * the client must then add the telephone's connector. Hosts only.
+ */
+export interface DialRequest {
+  type: "dial";
+  /** Call id of the client's choice: at least 8 characters of base64url, new for each call. At most 32 bytes. */
+  call: string;
+  /** Telephone number, which the gateway validates. At most 128 bytes. */
+  number: string;
+}
+
+/** CancelDialRequest gives up a call of this session that has not been answered. */
+export interface CancelDialRequest {
+  type: "dial.cancel";
+  /** At most 32 bytes. */
+  call: string;
+}
+
 // Replies, sent by the server with the id of their request in re.
 
 /** JoinOK confirms a join. Events follow, starting at seq 1 and including the first offer. */
@@ -537,6 +561,13 @@ export interface JoinOK {
   encryption: EncryptionState;
   /** Whether this is a PERC meeting. It then has no MLS group. */
   perc?: boolean;
+  /**
+   * For a telephone that joins the MLS group as a connector: the values of these fields in its credential. A telephone
+   * without them sends no KeyPackage and uses plaintext.
+   */
+  admittedBy?: string;
+  /** See admittedBy. */
+  admission?: string;
 }
 
 /** Role determines a participant's permissions. */
@@ -556,10 +587,12 @@ export interface Participant {
   /** Whether this entry represents the viewers of the broadcast. It exists while there are viewers. */
   broadcast?: boolean;
   /**
-   * Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys. The only kind is
-   * "recorder". It is listed in every breakout room and cannot be moderated.
+   * Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys. A "recorder" is
+   * listed in every breakout room and cannot be moderated. A "telephone" is otherwise an ordinary participant.
    */
   connector?: string;
+  /** Whether the participant is a caller of a SIP gateway. */
+  telephone?: boolean;
   /** State of the participant's data channels; omitted if there are none. */
   data?: DataState;
   /**
@@ -641,6 +674,8 @@ export interface Knocker {
   name: string;
   /** Time of the knock in Unix milliseconds. */
   since: number;
+  /** Whether the client is a caller of a SIP gateway. */
+  telephone?: boolean;
 }
 
 /** EncryptionState is the state of end-to-end encryption in a meeting. */
@@ -721,7 +756,8 @@ export type FallbackKind =
   | "client"
   | "whip"
   | "whep"
-  | "recording";
+  | "recording"
+  | "telephone";
 
 /** ResumeOK confirms a resume. All events after the request's lastSeq follow. */
 export interface ResumeOK {
@@ -988,6 +1024,16 @@ export interface E2EEReadyOK {
 /** E2EEResetOK confirms the report. */
 export interface E2EEResetOK {
   type: "e2ee.reset.ok";
+}
+
+/** DialOK confirms that the call is being placed. */
+export interface DialOK {
+  type: "dial.ok";
+}
+
+/** CancelDialOK confirms the request, also if the call was over already. */
+export interface CancelDialOK {
+  type: "dial.cancel.ok";
 }
 
 // Events, sent by the server with a seq that grows by one.
@@ -1414,6 +1460,27 @@ export type ResetReason =
   | "policy"
   | "refused";
 
+/** CallChangedEvent reports the progress of a call to the host that placed it. */
+export interface CallChangedEvent {
+  type: "call";
+  call: string;
+  state: CallState;
+}
+
+/** CallState is the progress of a dial-out. Every state but ringing is final. */
+export type CallState =
+  | "ringing"
+  | "answered"
+  | "canceled"
+  | "busy"
+  | "no-answer"
+  | "declined"
+  | "invalid-number"
+  | "not-allowed"
+  | "limit"
+  | "no-route"
+  | "failed";
+
 // Bodies of the HTTP calls.
 
 /** MeetingRequest is the body of POST /api/v1/meetings. */
@@ -1570,6 +1637,24 @@ export type ShareProblem =
   | "certificate"
   | "forwarded";
 
+/** DialIn is the response to GET /api/v1/dial-in. It is empty while no SIP gateway is connected. */
+export interface DialIn {
+  /** Telephone numbers at which a caller enters the meeting code. */
+  numbers?: DialInNumber[];
+  /** Host, perhaps with a port, for the address sip:CODE@host. */
+  sipHost?: string;
+  /** Whether hosts can send dial. */
+  dialOut?: boolean;
+}
+
+/** DialInNumber is a telephone number of the server. */
+export interface DialInNumber {
+  /** In E.164 form, with its "+". */
+  number: string;
+  /** A description, such as a city. */
+  label?: string;
+}
+
 /** HTTPError is the body of every HTTP response with status 400 or above. */
 export interface HTTPError {
   error: WireError;
@@ -1616,7 +1701,9 @@ export type ClientRequest =
   | E2EEKeyRequest
   | E2EECommitRequest
   | E2EEReadyRequest
-  | E2EEResetRequest;
+  | E2EEResetRequest
+  | DialRequest
+  | CancelDialRequest;
 
 /** Every reply. */
 export type ServerReply =
@@ -1658,7 +1745,9 @@ export type ServerReply =
   | E2EEKeyOK
   | E2EECommitOK
   | E2EEReadyOK
-  | E2EEResetOK;
+  | E2EEResetOK
+  | DialOK
+  | CancelDialOK;
 
 /** Every event. */
 export type ServerEvent =
@@ -1696,7 +1785,8 @@ export type ServerEvent =
   | E2EETaskEvent
   | E2EECommittedEvent
   | E2EEWelcomeEvent
-  | E2EEExcludedEvent;
+  | E2EEExcludedEvent
+  | CallChangedEvent;
 
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & { id: number };
@@ -1743,4 +1833,6 @@ export interface ReplyTo {
   "e2ee.commit": E2EECommitOK;
   "e2ee.ready": E2EEReadyOK;
   "e2ee.reset": E2EEResetOK;
+  "dial": DialOK;
+  "dial.cancel": CancelDialOK;
 }

@@ -58,7 +58,8 @@ type Session struct {
 	roster      rosterWatch
 	joinTimes   joinTimes
 	messages    messages
-	consent     connectorConsent
+	consent     connectorConsent // to a recorder
+	telephones  telephoneConsents
 	state       wire.EncryptionState // the latest, without a fallback that the pin forbids
 	status      Status
 	changed     chan struct{} // closed and replaced when status changes
@@ -78,7 +79,7 @@ type heldEvent struct {
 
 // NewSession returns a Session that sends and accepts nothing until it is started.
 func NewSession(owner Owner, pin e2eeformat.Pin) *Session {
-	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}}
+	s := &Session{owner: owner, changed: make(chan struct{}), alarmed: map[Alarm]time.Time{}, telephones: telephoneConsents{}}
 	s.membership = membership{pin: pin, report: s.report, mayAdd: s.checkApplicant}
 	s.messages = messages{keys: chatKeys{}, alarm: s.raiseAlarm}
 	s.media.Store(&mediaMode{})
@@ -99,6 +100,15 @@ func (s *Session) Start(joined *wire.JoinOK) {
 		}))
 		return
 	}
+	if isPlaintextTelephone(joined) { // it is sent no later step
+		state := joined.Encryption
+		state.Phase = wire.PhaseExecute
+		s.report(s.follow(state))
+		return
+	}
+	if self := &s.membership.self; joined.AdmittedBy != "" {
+		self.Connector, self.AdmittedBy, self.Admission = wire.ConnectorTelephone, joined.AdmittedBy, joined.Admission
+	}
 	s.report(s.follow(joined.Encryption))
 	s.report(s.offerKeyPackage())
 }
@@ -107,6 +117,7 @@ func (s *Session) Start(joined *wire.JoinOK) {
 func (s *Session) Handle(event wire.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.telephones.noteEvent(event, time.Now())
 	switch e := event.(type) {
 	case *wire.ChatLine, *wire.ChatEdited, *wire.ChatDeleted, *wire.CaptionLine:
 		s.held = append(s.held, heldEvent{e, time.Now().Add(keyTimeout), s.transitions.acceptsPlaintext})

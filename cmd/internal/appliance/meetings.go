@@ -56,6 +56,7 @@ type meetings struct {
 	recorder   *record.Recorder // nil: recording is disabled
 	library    *library.Library
 	live       *live.Manager
+	phones     *phones
 	webhooks   *webhook.Sender // nil: no webhooks
 	service    *signaling.Service
 	activity   activityLog
@@ -226,6 +227,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	if m.keys != nil {
 		mux.Handle(m.keys.Pattern(), m.keys)
 	}
+	m.phones = openPhones(m, seed, routes, mux, log, metrics)
 	m.library = openLibrary(m, opts, routes, mux, log)
 	m.live = openLiveStreams(m, opts, routes, mux, log)
 	mux.Handle("/", web.Handler(web.Config{Embedders: cfg.Server.Embedders}))
@@ -312,6 +314,9 @@ func (m *meetings) close() error {
 	var errs []error
 	if m.library != nil {
 		m.library.Close()
+	}
+	if m.phones != nil {
+		m.phones.hub.Close()
 	}
 	if m.keys != nil {
 		m.keys.Close()

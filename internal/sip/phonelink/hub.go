@@ -118,7 +118,7 @@ func (h *Hub) Dial(ctx context.Context, r DialRequest, ringing func()) error {
 	if len(able) == 0 {
 		return ErrNoGateway
 	}
-	return requestDial(ctx, able[turn%len(able)].client, "http://gateway", r, ringing)
+	return requestDial(ctx, able[turn%len(able)].client, r, ringing)
 }
 
 // Gateways returns a transport to the Admin handler of each connected gateway, oldest first. Only
@@ -240,13 +240,13 @@ func (t adminTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // requestDial is the client of serveDial.
-func requestDial(ctx context.Context, transport http.RoundTripper, base string, r DialRequest, ringing func()) error {
+func requestDial(ctx context.Context, transport http.RoundTripper, r DialRequest, ringing func()) error {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
 	var last dialProgress
-	err = readLines(ctx, transport, http.MethodPost, base+dialPath, body, func(p dialProgress) bool {
+	err = readLines(ctx, transport, http.MethodPost, "http://gateway"+dialPath, body, func(p dialProgress) bool {
 		if last = p; p.Ringing {
 			ringing()
 		}

@@ -6,17 +6,17 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// A connector is a member that only follows the group. It counts as never connected, so it is not
-// named as a committer and no step waits for it.
+// A connector is a member that only follows the group, and is never named as a committer. A
+// recorder counts as never connected, so no step waits for it.
 
 func (m *member) isConnector() bool { return m.sponsor != "" }
 
 // CheckConnector returns the error that JoinConnector would return.
 func (g *Group) CheckConnector(sponsor string) *wire.Error {
 	switch {
-	case g.policy.ZeroTrust || g.reserved.ZeroTrust:
+	case g.RefusesConnectors():
 		return &wire.Error{Code: wire.Forbidden, Message: "a Zero-Trust meeting admits no connector, so it cannot be recorded"}
-	case g.hasConnector():
+	case g.hasRecorder():
 		return &wire.Error{Code: wire.Conflict, Message: "the meeting is already being recorded"}
 	case len(g.listCauses()) > 0 || g.reserved.Level == wire.EncryptionOff || g.find(sponsor) == nil:
 		return &wire.Error{Code: wire.Conflict, Message: "the meeting is not end-to-end encrypted"}
@@ -24,7 +24,7 @@ func (g *Group) CheckConnector(sponsor string) *wire.Error {
 	return nil
 }
 
-// JoinConnector adds a connector at the request of a member, its sponsor. Only the sponsor is asked
+// JoinConnector adds a recorder at the request of a member, its sponsor. Only the sponsor is asked
 // to add its leaf. Until it leaves, the meeting cannot fall back to plaintext.
 func (g *Group) JoinConnector(id, sponsor string) *wire.Error {
 	if err := g.CheckConnector(sponsor); err != nil {
@@ -40,7 +40,7 @@ func (g *Group) SendersReached(epoch int64) bool {
 	return t.settled && len(t.fallback) == 0 && t.epoch >= epoch
 }
 
-func (r *roster) hasConnector() bool { return slices.ContainsFunc(r.members, (*member).isConnector) }
+func (r *roster) hasRecorder() bool { return slices.ContainsFunc(r.members, (*member).isRecorder) }
 
 // findSponsor returns the sponsor of a connector if it can commit, now or once it is added.
 func (r *roster) findSponsor(connector *member) *member {

@@ -123,7 +123,7 @@ func (g *Group) AddCause(key string, c wire.FallbackCause, now time.Time) *wire.
 // CheckCause returns the error that AddCause would return.
 func (g *Group) CheckCause(kind wire.FallbackKind) *wire.Error {
 	if !g.policy.Required() && !g.reserved.Required() {
-		if g.hasConnector() {
+		if g.hasRecorder() {
 			return &wire.Error{
 				Code: wire.Forbidden, Message: "this meeting requires end-to-end encryption while it is being recorded",
 				Hint: "use a client with end-to-end encryption, or try again after the recording",

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -41,8 +42,11 @@ func (g *Group) ReservePolicy(p Policy) *wire.Error {
 			Hint: "end it first",
 		}
 	}
-	if g.hasConnector() && (p.ZeroTrust || p.Level == wire.EncryptionOff) {
+	if g.hasRecorder() && (p.ZeroTrust || p.Level == wire.EncryptionOff) {
 		return &wire.Error{Code: wire.Conflict, Message: "the meeting is being recorded through a connector", Hint: "stop the recording first"}
+	}
+	if p.ZeroTrust && slices.ContainsFunc(g.members, (*member).isConnector) {
+		return &wire.Error{Code: wire.Conflict, Message: "a telephone is in the meeting", Hint: "remove it first"}
 	}
 	g.reserved = p
 	return nil

@@ -21,6 +21,7 @@ type member struct {
 	addAt      time.Time // before which it is not added again
 	ackedStep  int64
 	sponsor    string // of a connector: the only member that adds it
+	telephone  bool   // of a connector: it is no recorder
 }
 
 // responsive reports whether the member is worth waiting for.

@@ -110,7 +110,7 @@ func (s *sequencer) chooseCommitter(create bool, now time.Time) *member {
 	for _, m := range s.members {
 		_, asked := s.tasks[m.id]
 		able := m.hasLeaf || create && m.keyPackage != "" && !m.addAt.After(now)
-		if asked || !able || !m.connected {
+		if asked || !able || !m.connected || m.isConnector() {
 			continue
 		}
 		if slices.ContainsFunc(s.members, func(c *member) bool { return c.keyPackage != "" && s.findSponsor(c) == m }) {

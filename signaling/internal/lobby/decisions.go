@@ -14,6 +14,7 @@ type Decision struct {
 	Holder  string
 	State   wire.LobbyState
 	Pass    string // the rejoin token of an admission
+	Sponsor string // of a telephone: the host whose client adds it to the MLS group
 	Expires time.Time
 }
 
@@ -36,6 +37,17 @@ func (d *Decisions) Find(resume [32]byte, now time.Time) (Decision, bool) {
 		}
 	}
 	return Decision{}, false
+}
+
+// FindSponsor returns the sponsor and the knock of a telephone's admission; empty if it has none.
+func (d *Decisions) FindSponsor(holder string, now time.Time) (sponsor, knock string) {
+	d.Expire(now)
+	for _, e := range d.list {
+		if e.Holder == holder && e.State == wire.LobbyAdmitted && e.Sponsor != "" {
+			return e.Sponsor, e.Knock
+		}
+	}
+	return "", ""
 }
 
 // RemoveHolder drops the admission of a client that has joined with it.

@@ -317,6 +317,7 @@ export const en = {
   'e2ee.explain.alarm': 'The server or a participant may be interfering with this meeting. Do not share anything confidential, and tell the server’s administrator.',
   'e2ee.cause.policy': 'It is turned off for this meeting.',
   'e2ee.cause.client': '{name} is using an app that does not support it.',
+  'e2ee.cause.telephone': '{name} joined by phone without a host admitting them.',
   'e2ee.cause.whip': 'The live stream “{name}” does not support it.',
   'e2ee.cause.whep': 'The meeting is being broadcast to viewers.',
   'e2ee.cause.recording': 'The server is recording the meeting.',

@@ -319,6 +319,7 @@ export const ja: Record<Key, string> = {
   'e2ee.explain.alarm': 'サーバーまたは参加者がこの会議に干渉している可能性があります。機密情報の共有は控え、サーバーの管理者に連絡してください。',
   'e2ee.cause.policy': 'この会議ではオフに設定されています。',
   'e2ee.cause.client': '{name} さんが未対応のアプリを使用しています。',
+  'e2ee.cause.telephone': '{name} がホストの許可を経ずに電話で参加しています。',
   'e2ee.cause.whip': 'ライブ配信「{name}」が対応していません。',
   'e2ee.cause.whep': '会議を視聴者に配信しています。',
   'e2ee.cause.recording': 'サーバーが会議を録画しています。',

@@ -1,0 +1,57 @@
+package e2ee
+
+import (
+	"maps"
+	"time"
+
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// How long after an admission or a dial-out the node may name the telephone's connector.
+const (
+	AdmitConsentLifetime = time.Minute
+	DialConsentLifetime  = 3 * time.Minute
+)
+
+// telephoneConsents is the application's consents to telephones, by knock or call ID.
+type telephoneConsents map[string]*connectorConsent
+
+// admit reports whether a telephone's connector may be added.
+func (t telephoneConsents) admit(applicant member, self string, now time.Time) bool {
+	consent := t[applicant.Admission]
+	return consent != nil && consent.admit(applicant, self, now)
+}
+
+// noteEvent ends the consents to telephones that have left or did not answer.
+func (t telephoneConsents) noteEvent(event wire.Event, now time.Time) {
+	if call, ok := event.(*wire.CallChanged); ok && call.State != wire.CallRinging && call.State != wire.CallAnswered && t[call.Call] != nil {
+		t[call.Call].until = time.Time{}
+	}
+	maps.DeleteFunc(t, func(_ string, c *connectorConsent) bool {
+		c.noteEvent(event)
+		return c.admitted.Participant == "" && !now.Before(c.until)
+	})
+}
+
+// AllowTelephones lets the node name one connector for each of the knock or call IDs, within the
+// lifetime. A lifetime of 0 withdraws the offers.
+func AllowTelephones(s *Session, lifetime time.Duration, admissions ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range admissions {
+		if known := s.telephones[id]; known == nil || known.admitted.Participant == "" {
+			s.telephones[id] = &connectorConsent{until: time.Now().Add(lifetime)}
+		}
+	}
+}
+
+// isPlaintextTelephone reports whether the client is a telephone that no host has admitted. It
+// stays outside the group, and the meeting falls back for as long as it is present.
+func isPlaintextTelephone(joined *wire.JoinOK) bool {
+	for _, p := range joined.Roster {
+		if p.ID == joined.Participant {
+			return p.Telephone && joined.AdmittedBy == ""
+		}
+	}
+	return false
+}

@@ -1,0 +1,145 @@
+package signaling
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// TelephoneLife is the lifetime of a telephone's join token. A gateway uses it again to rejoin.
+const TelephoneLife = 24 * time.Hour
+
+// Telephony reaches the SIP gateways. SetTelephony installs it.
+type Telephony interface {
+	// DialIn returns what the connected gateways offer. Its SIPHost may consist of ":" and a port.
+	DialIn(ctx context.Context) wire.DialIn
+	// Dial places a call and returns its final state. It gives up when the context ends. It may call
+	// ringing until it returns.
+	Dial(ctx context.Context, c Call, ringing func()) wire.CallState
+}
+
+// Call is a host's request to call a telephone into a meeting.
+type Call struct {
+	ID     string // unique among the calls of the host's session
+	Room   string
+	Number string // not validated
+	Host   string // the participant ID
+	// Account and Domain are those of the host's Principal.
+	Account, Domain string
+	// Required reports whether the meeting requires end-to-end encryption.
+	Required bool
+}
+
+// SetTelephony lets a Service serve telephones. Call it before the first connection.
+func SetTelephony(s *Service, t Telephony) { s.telephony = t }
+
+// IssueTelephoneToken returns the join token of a telephone. For one that dials in, only the Room
+// of the Call is set; one that a host has called skips the lobby and the lock.
+func IssueTelephoneToken(t *Tokens, c Call) (string, error) {
+	return t.Signer.Sign(token.Claims{
+		Audience: token.Telephone, Room: c.Room, Role: string(wire.RoleParticipant), ID: id.New("t_"),
+		Subject: c.Host, Device: c.ID, Expires: t.now().Add(TelephoneLife),
+	})
+}
+
+// verifyTelephoneToken reports false for any token but a valid one of a telephone.
+func verifyTelephoneToken(t *Tokens, text string) (Principal, bool) {
+	c, err := t.Signer.Verifier().Verify(text, token.Telephone, t.now())
+	return Principal{
+		Room: c.Room, Role: wire.RoleParticipant, ID: c.ID, admitted: c.Subject != "",
+		telephone: telephone{is: true, sponsor: c.Subject, admission: c.Device},
+	}, err == nil
+}
+
+// FindDialIn returns how telephones reach the meetings of a Service that is served at hostname.
+func FindDialIn(ctx context.Context, s *Service, hostname string) wire.DialIn {
+	if s.telephony == nil {
+		return wire.DialIn{}
+	}
+	d := s.telephony.DialIn(ctx)
+	if strings.HasPrefix(d.SIPHost, ":") {
+		if strings.Contains(hostname, ":") {
+			hostname = "[" + hostname + "]"
+		}
+		d.SIPHost = hostname + strings.TrimSuffix(d.SIPHost, ":5060")
+	}
+	return d
+}
+
+// DescribeDialIn returns the lines of an invitation that tell a telephone how to join, each with a
+// leading line break. They are URIs, which need no translation and which a mobile phone can dial.
+// There are none without a code, or for a meeting that refuses telephones.
+func DescribeDialIn(d wire.DialIn, code string, policy EncryptionPolicy) string {
+	if code == "" || policy.ZeroTrust {
+		return ""
+	}
+	var lines strings.Builder
+	digits := strings.ReplaceAll(code, "-", "")
+	for _, n := range d.Numbers {
+		fmt.Fprintf(&lines, "\ntel:%s,,%s", n.Number, digits)
+		if n.Label != "" {
+			fmt.Fprintf(&lines, " (%s)", n.Label)
+		}
+	}
+	if d.SIPHost != "" {
+		fmt.Fprintf(&lines, "\nsip:%s@%s", digits, d.SIPHost)
+	}
+	return lines.String()
+}
+
+// telephone is what a Principal has if it is a caller of a SIP gateway.
+type telephone struct {
+	is bool
+	// sponsor is the host whose client adds the telephone to the MLS group as a connector, and
+	// admission the knock or call that the host agreed to. Without a sponsor, the telephone needs a
+	// fallback to plaintext.
+	sponsor, admission string
+}
+
+// findSponsor returns p's telephone with the sponsor that it has at the moment, if any. A dial-out
+// has its host only for the first session, because a host's consent is for one connector. It takes the
+// room's lock.
+func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	t := p.telephone
+	if r.calls.wasCanceled(t.sponsor, t.admission) {
+		return t, refuse(wire.RoomClosed, "the host has canceled the call", "")
+	}
+	if rejoining {
+		t.sponsor, t.admission = r.lobby.decisions.FindSponsor(p.Person(), time.Now())
+	}
+	if !r.encryption.group.CanSponsor(t.sponsor) {
+		return telephone{is: true}, nil
+	}
+	return t, nil
+}
+
+// checkTelephone returns the reason why the meeting's encryption keeps a telephone out, or nil. The
+// room's lock is held.
+func checkTelephone(r *room, t telephone) *wire.Error {
+	switch g := r.encryption.group; {
+	case g.RefusesConnectors() || r.encryption.percMeeting() != "":
+		return refuse(wire.Forbidden, "the encryption of this meeting admits no telephone", "")
+	case t.sponsor == "" && g.CheckCause(wire.FallbackTelephone) != nil:
+		return refuse(wire.InLobby, "a host must admit a telephone to an end-to-end encrypted meeting", "send knock and wait")
+	}
+	return nil
+}
+
+// endStrandedTelephones ends the sessions of telephones that are outside the MLS group and that no
+// client will add. Their gateways rejoin, as newcomers to the group. The room's lock is held.
+func endStrandedTelephones(e *roomEncryption) {
+	for _, participant := range e.group.ListStrandedTelephones() {
+		if sess := e.capable[participant]; sess != nil && !e.room.departed.Load() {
+			e.room.svc.work.Go(func() {
+				sess.end(ending{reason: wire.LeftError, code: wire.CloseExpired, text: "a host must admit the telephone again"})
+			})
+		}
+	}
+}

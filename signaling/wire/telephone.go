@@ -1,0 +1,93 @@
+package wire
+
+// ConnectorTelephone is the kind of connector that a caller is in an end-to-end encrypted meeting.
+const ConnectorTelephone = "telephone"
+
+// Dial calls a telephone into the meeting. Call events report the progress. In an end-to-end
+// encrypted meeting, the client must then add the telephone's connector. Hosts only.
+type Dial struct {
+	// Call id of the client's choice: at least 8 characters of base64url, new for each call.
+	Call string `json:"call" limit:"32 bytes"`
+	// Telephone number, which the gateway validates.
+	Number string `json:"number" limit:"128 bytes"`
+}
+
+// DialOK confirms that the call is being placed.
+type DialOK struct{}
+
+// CancelDial gives up a call of this session that has not been answered.
+type CancelDial struct {
+	Call string `json:"call" limit:"32 bytes"`
+}
+
+// CancelDialOK confirms the request, also if the call was over already.
+type CancelDialOK struct{}
+
+// CallChanged reports the progress of a call to the host that placed it.
+type CallChanged struct {
+	Call  string    `json:"call"`
+	State CallState `json:"state"`
+}
+
+// CallState is the progress of a dial-out. Every state but ringing is final.
+type CallState string
+
+// The states of a call.
+const (
+	CallRinging       CallState = "ringing"
+	CallAnswered      CallState = "answered" // the telephone joins next
+	CallCanceled      CallState = "canceled"
+	CallBusy          CallState = "busy"
+	CallNoAnswer      CallState = "no-answer"
+	CallDeclined      CallState = "declined"
+	CallInvalidNumber CallState = "invalid-number"
+	CallNotAllowed    CallState = "not-allowed" // by the dial-out policy or a fraud rule
+	CallLimitReached  CallState = "limit"       // a concurrency or daily cap
+	CallNoRoute       CallState = "no-route"    // no trunk serves the number
+	CallFailed        CallState = "failed"
+)
+
+// Values returns the known states.
+func (CallState) Values() []string {
+	return []string{
+		string(CallRinging), string(CallAnswered), string(CallCanceled), string(CallBusy), string(CallNoAnswer), string(CallDeclined),
+		string(CallInvalidNumber), string(CallNotAllowed), string(CallLimitReached), string(CallNoRoute), string(CallFailed),
+	}
+}
+
+// DialIn is the response to GET /api/v1/dial-in. It is empty while no SIP gateway is connected.
+type DialIn struct {
+	// Telephone numbers at which a caller enters the meeting code.
+	Numbers []DialInNumber `json:"numbers,omitempty"`
+	// Host, perhaps with a port, for the address sip:CODE@host.
+	SIPHost string `json:"sipHost,omitempty"`
+	// Whether hosts can send dial.
+	DialOut bool `json:"dialOut,omitempty"`
+}
+
+// DialInNumber is a telephone number of the server.
+type DialInNumber struct {
+	// In E.164 form, with its "+".
+	Number string `json:"number"`
+	// A description, such as a city.
+	Label string `json:"label,omitempty"`
+}
+
+// Kind implements Request.
+func (*Dial) Kind() string { return "dial" }
+
+// Kind implements Request.
+func (*CancelDial) Kind() string { return "dial.cancel" }
+
+// Kind implements Reply.
+func (*DialOK) Kind() string { return "dial.ok" }
+
+// Kind implements Reply.
+func (*CancelDialOK) Kind() string { return "dial.cancel.ok" }
+
+// Kind implements Event.
+func (*CallChanged) Kind() string { return "call" }
+
+func (*DialOK) reply()       {}
+func (*CancelDialOK) reply() {}
+func (*CallChanged) event()  {}
