@@ -38,6 +38,7 @@ func (s *Service) routes() http.Handler {
 	api.UseMiddleware(s.authenticate)
 	s.registerPeople(api)
 	s.registerAdministration(api)
+	directory{s}.register(api)
 	problem.Describe(api.OpenAPI())
 	description, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {
