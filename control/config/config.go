@@ -34,6 +34,7 @@ type Static struct {
 	Activity   Activity   `toml:"activity" doc:"The activity log: administrative actions, joins and leaves, denied requests and failures. It holds IDs, never the content of meetings."`
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
+	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
 	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
 	KMS        KMS        `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
@@ -234,6 +235,7 @@ func Default() Config {
 			Cluster:    defaultCluster(),
 			Activity:   Activity{KeepDays: 365},
 			Recording:  Recording{MaxBytes: 50 << 30},
+			Messaging:  defaultMessaging(),
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2},
 			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
 			Webhooks:   Webhooks{URLs: []string{}},

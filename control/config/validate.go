@@ -91,6 +91,7 @@ func (c Config) validate() []Problem {
 		wrong("recording.max_bytes", "%d: want 0 or more", n)
 	}
 	c.Streaming.validate(wrong)
+	c.Messaging.validate(wrong)
 	c.Backup.validate(wrong)
 	for _, w := range c.Webhooks.URLs {
 		if u, err := url.Parse(w); err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "https" && !(u.Scheme == "http" && isHere(u.Hostname())) {

@@ -28,6 +28,7 @@ const (
 	Cluster   Name = "cluster"   // several nodes: failover, partitions, drain, upgrade, cascade
 	Keys      Name = "keys"      // key service, secure channel, accounts
 	Media     Name = "media"     // SFU, Go client, recording
+	Messaging Name = "messaging" // spaces, files, search, compliance
 	Signaling Name = "signaling" // meetings, WebSocket, WHIP
 	Storage   Name = "storage"   // database engines, crashes, injected faults
 	Tools     Name = "tools"     // benchmark programs and their peers

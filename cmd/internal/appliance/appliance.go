@@ -208,6 +208,7 @@ func (a *appliance) start(ctx context.Context) error {
 	if err := a.shareServices(ctx); err != nil {
 		return err
 	}
+	openMessaging(a)
 	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.proxies.Handler(a.meetings.handler), a.ingress.timeouts, a.log)
 	if err := a.startACME(); err != nil {
 		return err

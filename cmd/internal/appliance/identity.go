@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
@@ -45,6 +46,8 @@ type identityLink struct {
 	dial  relay.Dial        // nil: the service is remote
 	feed  *http.Client      // of the follower
 	peers http.RoundTripper // to the identity services of other nodes; nil: none
+
+	replays dpop.ReplayCache // of the cluster; nil on a single node
 }
 
 // newIdentityLink returns the link to the configured identity service, or nil if there is none.

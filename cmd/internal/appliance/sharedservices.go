@@ -29,7 +29,8 @@ func (a *appliance) shareServices(ctx context.Context) error {
 	a.group.Go("shared state", func(ctx context.Context) error { return errors.Join(sharedstate.Purger(db, a.log)(ctx), db.Close()) })
 	peers := peerServices{a.cluster.links, a.cluster.members}
 	if l := a.meetings.identity; l != nil {
-		l.accounts.ShareReplayCache(sharedstate.NewReplayCache(db, replayCacheTimeout))
+		l.replays = sharedstate.NewReplayCache(db, replayCacheTimeout)
+		l.accounts.ShareReplayCache(l.replays)
 		peers.shareChannel(a.group, l.relay, "identity", l.domain, l.dial, nil)
 		if l.dial != nil { // the documents of a remote service come through the channel
 			peers.shareIdentityDocuments(l)

@@ -1,0 +1,194 @@
+// Package messaging is the Go client of Sotto's end-to-end encrypted spaces (docs/messaging.md).
+//
+// Call [Connect], then open a [Space] and send, or call [Client.Watch] for events.
+//
+// Guarantees:
+//   - Text, titles and reactions leave the client only as ciphertext.
+//   - The key to encrypt with, and the members that are reported, come from the KMS, not from the
+//     appliance.
+//   - A send is repeated until it is acknowledged or its context ends, and is stored once.
+//   - A message that cannot be decrypted is reported with its error, and hides no other message.
+package messaging
+
+import (
+	"context"
+	"crypto"
+	"crypto/ed25519"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/kms"
+	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	"github.com/sotto-edge/sotto/kms/link"
+)
+
+// Config identifies the appliance and the device.
+type Config struct {
+	// URL is that of the appliance, such as https://meet.example.org.
+	URL string
+	// Transport carries all requests. The default is http.DefaultTransport.
+	Transport http.RoundTripper
+	// Roots holds the certificates trusted for the identity service. If nil, the client trusts those that
+	// the appliance presents, so an appliance that is hostile at that moment can learn the password.
+	Roots *x509.CertPool
+	// Key is the device's Ed25519 or P-256 key. The default is a new one.
+	Key crypto.Signer
+	// SignIn signs the device in, with the identity client's SignIn, SignUp or Resume.
+	SignIn func(context.Context, *identity.Client) error
+}
+
+// Client is the messaging client of one device. It is safe for concurrent use.
+type Client struct {
+	account  string
+	api      *transport
+	identity *identity.Client
+	channel  *identity.Sealed
+	keys     *keyring
+}
+
+// Connect signs in and connects to the organization's KMS.
+func Connect(ctx context.Context, cfg Config) (_ *Client, err error) {
+	if cfg.SignIn == nil {
+		return nil, errors.New("messaging: Config.SignIn is required")
+	}
+	if cfg.URL = strings.TrimRight(cfg.URL, "/"); cfg.Transport == nil {
+		cfg.Transport = http.DefaultTransport
+	}
+	if cfg.Key == nil {
+		if _, cfg.Key, err = ed25519.GenerateKey(nil); err != nil {
+			return nil, err
+		}
+	}
+	var service identitywire.KeyService // the same form: a domain and its roots
+	if err := (&transport{url: cfg.URL, http: cfg.Transport}).do(ctx, http.MethodGet, "/api/v1/identity", nil, &service); err != nil {
+		return nil, fmt.Errorf("messaging: find the identity service: %w", err)
+	}
+	if cfg.Roots == nil {
+		if cfg.Roots, err = parseRoots(service.Roots); err != nil {
+			return nil, err
+		}
+	}
+	c := &Client{channel: &identity.Sealed{Domain: service.Domain, Roots: cfg.Roots, Dial: func(ctx context.Context) (link.Conn, error) {
+		return dialRelay(ctx, cfg, "identity", service.Domain)
+	}}}
+	if c.identity, err = identity.New(identity.Config{Domain: service.Domain, Key: cfg.Key, HTTP: c.channel}); err == nil {
+		err = c.signIn(ctx, cfg)
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.channel.Close())
+	}
+	return c, nil
+}
+
+func (c *Client) signIn(ctx context.Context, cfg Config) error {
+	if err := cfg.SignIn(ctx, c.identity); err != nil {
+		return err
+	}
+	session, err := c.identity.Session(ctx)
+	if err != nil {
+		return err
+	}
+	organization, err := c.identity.Bootstrap(ctx, session.User.Email)
+	if err != nil {
+		return err
+	}
+	if organization.KMS == nil {
+		return errors.New("messaging: the organization has no key service")
+	}
+	roots, err := parseRoots(organization.KMS.Roots)
+	if err != nil {
+		return err
+	}
+	keys, err := kms.New(kms.Config{
+		Domain: organization.KMS.Domain, Roots: roots, Client: session.Device.ID, Key: cfg.Key, Token: c.identity.KMSToken, Another: c.identity.AnotherKMSToken,
+		Dial: func(ctx context.Context) (kms.Conn, error) {
+			return dialRelay(ctx, cfg, "kms", organization.KMS.Domain)
+		},
+	})
+	c.account, c.keys = wire.AccountName(session.User.ID, session.Domain), newKeyring(keys)
+	c.api = &transport{url: cfg.URL + wire.BasePath, http: c.identity.Appliance(cfg.Transport), plain: cfg.Transport}
+	return err
+}
+
+func parseRoots(certificates [][]byte) (*x509.CertPool, error) {
+	pool := x509.NewCertPool()
+	for _, der := range certificates {
+		certificate, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, fmt.Errorf("messaging: trust root: %w", err)
+		}
+		pool.AddCert(certificate)
+	}
+	return pool, nil
+}
+
+func dialRelay(ctx context.Context, cfg Config, service, domain string) (link.Conn, error) {
+	conn, _, err := websocket.Dial(ctx, cfg.URL+"/"+service+"/"+url.PathEscape(domain), &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: cfg.Transport}, Subprotocols: []string{"sotto." + service + ".v1"},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return link.Socket(conn), nil
+}
+
+// Account returns the name of the signed-in account: its opaque user ID, "@", and its organization.
+func (c *Client) Account() string { return c.account }
+
+// Identity returns the client of the identity service, for example to store its session.
+func (c *Client) Identity() *identity.Client { return c.identity }
+
+// KMS returns the client of the key service.
+func (c *Client) KMS() *kms.Client { return c.keys.kms }
+
+// Person is an entry of the organization's directory.
+type Person struct{ Account, Name, Email string }
+
+// FindPeople returns up to 20 active accounts of the organization whose name or address contains
+// the text.
+func (c *Client) FindPeople(ctx context.Context, text string) ([]Person, error) {
+	return c.readDirectory(ctx, http.MethodGet, "/v1/directory?search="+url.QueryEscape(text), nil)
+}
+
+// LookUpPeople returns the entries of accounts. Deleted accounts and those of other organizations
+// are omitted.
+func (c *Client) LookUpPeople(ctx context.Context, accounts ...string) (people []Person, err error) {
+	var ids []string
+	for _, account := range accounts {
+		if id, ours := strings.CutSuffix(account, "@"+wire.DomainOf(c.account)); ours {
+			ids = append(ids, id)
+		}
+	}
+	for chunk := range slices.Chunk(ids, identitywire.MaxDirectoryLookup) {
+		found, err := c.readDirectory(ctx, http.MethodPost, "/v1/directory/lookup", identitywire.DirectoryLookup{IDs: chunk})
+		if err != nil {
+			return nil, err
+		}
+		people = append(people, found...)
+	}
+	return people, nil
+}
+
+func (c *Client) readDirectory(ctx context.Context, method, path string, in any) (people []Person, err error) {
+	var directory identitywire.Directory
+	if err := c.identity.Do(ctx, method, path, in, &directory); err != nil {
+		return nil, err
+	}
+	for _, e := range directory.Entries {
+		people = append(people, Person{wire.AccountName(e.ID, wire.DomainOf(c.account)), e.Name, e.Email})
+	}
+	return people, nil
+}
+
+// Close closes the connections to the services and erases the cached keys. The device stays signed
+// in. Close its Watchers first.
+func (c *Client) Close() error { return errors.Join(c.keys.close(), c.channel.Close()) }

@@ -1,0 +1,180 @@
+package messaging
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
+)
+
+// Member is an account that can fetch the keys of a space.
+type Member struct {
+	Account   string
+	Moderator bool
+	Read      int64 // sequence number up to which the member has read
+}
+
+// Members manages the members of a space. Each change is made at the KMS first and then at the
+// appliance; List repairs a change that was interrupted between the two.
+type Members struct{ space *Space }
+
+// Members returns the manager of the space's members.
+func (s *Space) Members() Members { return Members{s} }
+
+func accountOf(a kmswire.Authorization) string {
+	if strings.Contains(a.AuthID, "@") {
+		return a.AuthID
+	}
+	return wire.AccountName(a.AuthID, a.Resource.Host)
+}
+
+func findAuthorization(resource kmswire.Resource, account string) (kmswire.Authorization, bool) {
+	i := slices.IndexFunc(resource.Authorizations, func(a kmswire.Authorization) bool { return accountOf(a) == account })
+	if i < 0 {
+		return kmswire.Authorization{}, false
+	}
+	return resource.Authorizations[i], true
+}
+
+// List returns the members according to the KMS, in the order in which they were added.
+func (m Members) List(ctx context.Context) ([]Member, error) {
+	// Reading the appliance's list first ensures that the KMS's is at least as new.
+	var routed wire.Members
+	if err := m.space.client.api.call(ctx, http.MethodGet, m.space.path()+"/members", nil, &routed); err != nil {
+		return nil, err
+	}
+	resource, err := m.space.fetchResource(ctx)
+	if err != nil {
+		return nil, err
+	}
+	unmatched := map[string]wire.Member{}
+	for _, member := range routed.Members {
+		unmatched[member.Account] = member
+	}
+	slices.SortStableFunc(resource.Authorizations, func(a, b kmswire.Authorization) int { return a.Created.Compare(b.Created) })
+	var members []Member
+	repair := wire.MemberChange{Epoch: routed.Epoch}
+	for _, a := range resource.Authorizations {
+		account, moderator := accountOf(a), a.Role == kmswire.Moderator
+		known, ok := unmatched[account]
+		if !ok || moderator && known.Role != wire.Moderator {
+			repair.Add = append(repair.Add, wire.Member{Account: account, Role: string(a.Role)})
+		}
+		members = append(members, Member{account, moderator, known.Read})
+		delete(unmatched, account)
+	}
+	for account := range unmatched {
+		repair.Remove = append(repair.Remove, account)
+	}
+	m.repair(ctx, repair)
+	return members, nil
+}
+
+// repair ignores refusals: another member may have the right, or have made a newer change.
+func (m Members) repair(ctx context.Context, change wire.MemberChange) {
+	if len(change.Remove) > 0 { // alone, so that a refused addition cannot block it
+		change.Add = nil
+	} else if len(change.Add) == 0 {
+		return
+	}
+	_ = m.space.client.api.do(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
+}
+
+// Add adds accounts, which can then read the whole history.
+func (m Members) Add(ctx context.Context, accounts ...string) error {
+	return m.authorize(ctx, kmswire.Participant, accounts)
+}
+
+// Promote makes accounts moderators, and adds those that are not members.
+func (m Members) Promote(ctx context.Context, accounts ...string) error {
+	return m.authorize(ctx, kmswire.Moderator, accounts)
+}
+
+var errDirectMembers = errors.New("messaging: the members of a direct space cannot change")
+
+func (m Members) authorize(ctx context.Context, role kmswire.Role, accounts []string) error {
+	if m.space.peer != "" {
+		return errDirectMembers
+	}
+	before, err := m.space.fetchResource(ctx)
+	if err != nil {
+		return err
+	}
+	var granted []kmswire.Authorization
+	if err := retry(ctx, func() (err error) {
+		granted, err = m.space.client.keys.kms.Authorize(ctx, before.URI, role, accounts...)
+		return err
+	}); err != nil {
+		return err
+	}
+	err = m.change(ctx, wire.MemberChange{Add: toMembers(accounts, string(role))})
+	if err != nil && !isTransient(err) { // the organization's policy refuses them, so they must not keep the keys
+		for _, a := range granted {
+			if _, present := findAuthorization(before, accountOf(a)); !present {
+				err = errors.Join(err, m.deauthorize(ctx, accountOf(a)))
+			}
+		}
+	}
+	return err
+}
+
+func (m Members) change(ctx context.Context, change wire.MemberChange) error {
+	m.space.setSendingKey(sendingKey{})
+	return m.space.client.api.call(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
+}
+
+func (m Members) deauthorize(ctx context.Context, account string) error {
+	return retry(ctx, func() error {
+		resource, err := m.space.fetchResource(ctx)
+		if isForbidden(err) && account == m.space.client.account {
+			return nil // an earlier attempt succeeded
+		}
+		if a, present := findAuthorization(resource, account); present {
+			_, err = m.space.client.keys.kms.Deauthorize(ctx, a.URI)
+		}
+		return err
+	})
+}
+
+// Remove removes a member, who can then fetch no key of the space. Later messages use a new key.
+// Removing the signed-in account leaves the space; if that is its last moderator, the
+// longest-standing member succeeds it.
+func (m Members) Remove(ctx context.Context, account string) error {
+	if m.space.peer != "" {
+		return errDirectMembers
+	}
+	if account == m.space.client.account {
+		if err := m.appointSuccessor(ctx); err != nil && !isForbidden(err) {
+			return err
+		}
+	}
+	if err := m.deauthorize(ctx, account); err != nil {
+		return err
+	}
+	err := m.change(ctx, wire.MemberChange{Remove: []string{account}})
+	if account == m.space.client.account && hasCode(err, wire.CodeNotFound) {
+		return nil
+	}
+	return err
+}
+
+// appointSuccessor keeps the KMS and the appliance from choosing different moderators.
+func (m Members) appointSuccessor(ctx context.Context) error {
+	members, err := m.List(ctx)
+	if err != nil {
+		return err
+	}
+	isModerator := func(member Member) bool { return member.Moderator }
+	if !slices.ContainsFunc(members, isModerator) {
+		return nil
+	}
+	others := slices.DeleteFunc(members, func(member Member) bool { return member.Account == m.space.client.account })
+	if len(others) == 0 || slices.ContainsFunc(others, isModerator) {
+		return nil
+	}
+	return m.Promote(ctx, others[0].Account)
+}

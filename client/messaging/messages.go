@@ -1,0 +1,189 @@
+package messaging
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+)
+
+// Draft is the content of a message to send.
+type Draft struct {
+	// ID makes a send idempotent across calls and restarts: 16 to 64 letters, digits, "-" or "_", unique
+	// in the space. The default is a random one.
+	ID       string
+	Text     string   // Markdown; <@ACCOUNT> marks a mention
+	Mentions []string // accounts to notify; the appliance sees them
+	Thread   int64    // sequence number of the message to reply to
+	Meeting  string   // URL of a meeting that members are invited to join
+}
+
+func (d Draft) plaintext() envelope.Message {
+	return envelope.Message{Text: d.Text, Mentions: d.Mentions, Meeting: d.Meeting}
+}
+
+// Kind tells text messages from the appliance's notices.
+type Kind string
+
+// Values of Kind.
+const (
+	Text   Kind = wire.Text
+	Joined Kind = wire.Joined
+	Left   Kind = wire.Left
+)
+
+// Message is the state of a message.
+type Message struct {
+	Space    string
+	Sequence int64 // position in the space
+	Version  int64 // of the space at the last change of this message
+	ID       string
+	Kind     Kind
+	Sender   string
+	Created  time.Time
+	Thread   int64 // sequence number of the message that it replies to
+	Replies  int64
+	Revision int64 // number of edits
+	Deleted  bool
+
+	Text      string
+	Meeting   string
+	Accounts  []string            // that are mentioned, or that joined or left
+	Reactions map[string][]string // accounts by emoji
+	// Err wraps ErrUnreadable if the content cannot be decrypted.
+	Err error
+}
+
+func messageContext(resource string, m wire.Message) envelope.Context {
+	return envelope.Context{Purpose: envelope.ForMessage, Resource: resource, Sender: m.Sender, Message: m.ID, Thread: m.Thread, Revision: m.Revision}
+}
+
+func reactionsContext(resource, sender string, target Message) envelope.Context {
+	return envelope.Context{Purpose: envelope.ForReactions, Resource: resource, Sender: sender, Message: target.Sender + "/" + target.ID}
+}
+
+// decrypt fails only if the KMS cannot be asked.
+func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
+	out := Message{
+		Space: s.id, Sequence: m.Sequence, Version: m.Version, ID: m.ID, Kind: Kind(m.Kind), Sender: m.Sender, Created: m.Created,
+		Thread: m.Thread, Replies: m.Replies, Revision: m.Revision, Deleted: m.DeletedBy != "",
+	}
+	if m.Kind != wire.Text {
+		out.Accounts = m.Accounts
+	}
+	if m.Content != nil {
+		var content envelope.Message
+		switch err := s.client.keys.open(ctx, messageContext(s.resource, m), *m.Content, &content); {
+		case errors.Is(err, ErrUnreadable):
+			out.Err = err
+		case err != nil:
+			return out, err
+		default:
+			out.Text, out.Accounts, out.Meeting = content.Text, content.Mentions, content.Meeting
+		}
+	}
+	for _, r := range m.Reactions {
+		var content envelope.Reactions
+		if err := s.client.keys.open(ctx, reactionsContext(s.resource, r.Sender, out), r.Content, &content); errors.Is(err, ErrUnreadable) {
+			continue
+		} else if err != nil {
+			return out, err
+		}
+		for _, emoji := range slices.Compact(slices.Sorted(slices.Values(content.Emoji))) {
+			if out.Reactions == nil {
+				out.Reactions = map[string][]string{}
+			}
+			out.Reactions[emoji] = append(out.Reactions[emoji], r.Sender)
+		}
+	}
+	return out, nil
+}
+
+func (s *Space) messagePath(sequence int64) string {
+	return fmt.Sprintf("%s/messages/%d", s.path(), sequence)
+}
+
+// Send sends a message and returns once it is durable. Messages are stored in the order of their
+// Send calls if each is made after the previous one has returned.
+func (s *Space) Send(ctx context.Context, draft Draft) (Message, error) {
+	id := cmp.Or(draft.ID, rand.Text())
+	var stored wire.Message
+	in := envelope.Context{Purpose: envelope.ForMessage, Message: id, Thread: draft.Thread}
+	if err := s.write(ctx, in, draft.plaintext(), func(sealed wire.Sealed, epoch int64) error {
+		request := wire.NewMessage{ID: id, Epoch: epoch, Thread: draft.Thread, Content: sealed, Mentions: draft.Mentions}
+		return s.client.api.do(ctx, http.MethodPost, s.path()+"/messages", request, &stored)
+	}); err != nil {
+		return Message{}, err
+	}
+	return s.decrypt(ctx, stored)
+}
+
+// Edit replaces the content of the account's own message; the draft's ID and Thread are ignored. It
+// fails with the code "conflict" if the message has been edited since it was read.
+func (s *Space) Edit(ctx context.Context, m Message, draft Draft) (Message, error) {
+	var stored wire.Message
+	in := envelope.Context{Purpose: envelope.ForMessage, Message: m.ID, Thread: m.Thread, Revision: m.Revision + 1}
+	if err := s.write(ctx, in, draft.plaintext(), func(sealed wire.Sealed, epoch int64) error {
+		request := wire.Edit{Epoch: epoch, Revision: in.Revision, Content: sealed, Mentions: draft.Mentions}
+		return s.client.api.do(ctx, http.MethodPut, s.messagePath(m.Sequence), request, &stored)
+	}); err != nil {
+		return Message{}, err
+	}
+	return s.decrypt(ctx, stored)
+}
+
+// Delete removes the content of the account's own message or, for a moderator, of any message.
+func (s *Space) Delete(ctx context.Context, sequence int64) error {
+	return s.client.api.call(ctx, http.MethodDelete, s.messagePath(sequence), nil, nil)
+}
+
+// React replaces the account's reactions to a message. Without emoji it removes them.
+func (s *Space) React(ctx context.Context, m Message, emoji ...string) error {
+	path := s.messagePath(m.Sequence) + "/reactions"
+	if len(emoji) == 0 {
+		return s.client.api.call(ctx, http.MethodPut, path, wire.Replacement{}, nil)
+	}
+	return s.write(ctx, reactionsContext(s.resource, s.client.account, m), envelope.Reactions{Emoji: emoji}, func(sealed wire.Sealed, epoch int64) error {
+		return s.client.api.do(ctx, http.MethodPut, path, wire.Replacement{Epoch: epoch, Content: &sealed}, nil)
+	})
+}
+
+// Message returns one message.
+func (s *Space) Message(ctx context.Context, sequence int64) (Message, error) {
+	var stored wire.Message
+	if err := s.client.api.call(ctx, http.MethodGet, s.messagePath(sequence), nil, &stored); err != nil {
+		return Message{}, err
+	}
+	return s.decrypt(ctx, stored)
+}
+
+// Page selects messages. The zero value selects the latest 50 that are not replies.
+type Page struct {
+	Thread int64 // selects the replies to this sequence number
+	Before int64 // selects the last messages before this sequence number
+	After  int64 // selects the first messages after this sequence number
+	Limit  int   // at most 200
+}
+
+// History returns messages in ascending order, and whether more exist beyond the page.
+func (s *Space) History(ctx context.Context, page Page) (messages []Message, more bool, err error) {
+	var stored wire.Messages
+	path := fmt.Sprintf("%s/messages?thread=%d&before=%d&after=%d&limit=%d", s.path(), page.Thread, page.Before, page.After, cmp.Or(page.Limit, 50))
+	if err := s.client.api.call(ctx, http.MethodGet, path, nil, &stored); err != nil {
+		return nil, false, err
+	}
+	messages = make([]Message, len(stored.Messages))
+	for i, m := range stored.Messages {
+		if messages[i], err = s.decrypt(ctx, m); err != nil {
+			return nil, false, err
+		}
+	}
+	return messages, stored.More, nil
+}

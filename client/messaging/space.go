@@ -1,0 +1,184 @@
+package messaging
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
+)
+
+// currentKeyLifetime bounds how long an appliance that hides a removal can keep a sender on the old
+// key. An honest appliance refuses the old key at once.
+const currentKeyLifetime = 10 * time.Second
+
+// ErrForeignMember is returned instead of encrypting for a direct space whose keys a third account
+// can fetch.
+var ErrForeignMember = errors.New("messaging: a third account has access to this direct space")
+
+// Notify selects the messages of a space that cause a notification.
+type Notify string
+
+// Values of Notify.
+const (
+	NotifyAll      Notify = wire.NotifyAll
+	NotifyMentions Notify = wire.NotifyMentions
+	NotifyNone     Notify = wire.NotifyNone
+)
+
+// SpaceInfo is the state of a space for the signed-in account.
+type SpaceInfo struct {
+	ID        string
+	Resource  string // URI of the KMS resource
+	Title     string
+	TitleErr  error  // wraps ErrUnreadable if the title cannot be decrypted
+	Peer      string // the other account of a direct space; empty in a group
+	Moderated bool
+	Moderator bool // the signed-in account is one
+	External  bool // a member belongs to another organization
+	Members   int
+	Sequence  int64 // of the last message
+	Unread    int64
+	Mentioned bool // in an unread message
+	Notify    Notify
+	Updated   time.Time
+}
+
+func (c *Client) describe(ctx context.Context, s wire.Space) (SpaceInfo, error) {
+	info := SpaceInfo{
+		ID: s.ID, Resource: s.Resource(), Peer: s.Peer, Moderated: s.Moderated, Moderator: s.Role == wire.Moderator, External: s.External, Members: s.Members,
+		Sequence: s.Sequence, Unread: s.Sequence - s.Read, Mentioned: s.Mentioned > s.Read, Notify: Notify(s.Notify), Updated: s.Updated,
+	}
+	if s.Title == nil {
+		return info, nil
+	}
+	var title envelope.Title
+	err := c.keys.open(ctx, envelope.Context{Purpose: envelope.ForTitle, Resource: info.Resource, Sender: s.Title.Sender}, s.Title.Content, &title)
+	if errors.Is(err, ErrUnreadable) {
+		info.TitleErr = err
+		return info, nil
+	}
+	info.Title = title.Text
+	return info, err
+}
+
+// Space is a direct or group conversation. It is safe for concurrent use.
+type Space struct {
+	client             *Client
+	id, resource, peer string
+
+	mu      sync.Mutex
+	current sendingKey
+}
+
+// sendingKey is the key to encrypt with, and the epoch that was read before it.
+type sendingKey struct {
+	uri     string
+	epoch   int64
+	fetched time.Time
+}
+
+func newSpace(c *Client, state wire.Space) *Space {
+	return &Space{client: c, id: state.ID, resource: state.Resource(), peer: state.Peer}
+}
+
+// ID returns the ID of the space.
+func (s *Space) ID() string { return s.id }
+
+func (s *Space) path() string { return "/spaces/" + s.id }
+
+// Info returns the current state of the space.
+func (s *Space) Info(ctx context.Context) (SpaceInfo, error) {
+	state, err := s.client.fetchState(ctx, s.id)
+	if err != nil {
+		return SpaceInfo{}, err
+	}
+	return s.client.describe(ctx, state)
+}
+
+// SetTitle replaces the title of a group.
+func (s *Space) SetTitle(ctx context.Context, title string) error {
+	return s.write(ctx, envelope.Context{Purpose: envelope.ForTitle}, envelope.Title{Text: title}, func(sealed wire.Sealed, epoch int64) error {
+		return s.client.api.do(ctx, http.MethodPut, s.path()+"/title", wire.Replacement{Epoch: epoch, Content: &sealed}, nil)
+	})
+}
+
+// MarkRead records that the account has read up to a sequence number.
+func (s *Space) MarkRead(ctx context.Context, sequence int64) error {
+	return s.client.api.call(ctx, http.MethodPatch, s.path()+"/settings", wire.Settings{Read: sequence}, nil)
+}
+
+// SetNotify selects the messages that cause a notification.
+func (s *Space) SetNotify(ctx context.Context, notify Notify) error {
+	return s.client.api.call(ctx, http.MethodPatch, s.path()+"/settings", wire.Settings{Notify: string(notify)}, nil)
+}
+
+func (s *Space) fetchResource(ctx context.Context) (resource kmswire.Resource, err error) {
+	uri, ok := kmswire.ParseURI(s.resource)
+	if !ok {
+		return resource, permanent{errors.New("messaging: the space has a malformed resource URI")}
+	}
+	err = retry(ctx, func() (err error) {
+		resource, err = s.client.keys.kms.Resource(ctx, uri)
+		return err
+	})
+	return resource, err
+}
+
+func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
+	s.mu.Lock()
+	key := s.current
+	s.mu.Unlock()
+	if time.Since(key.fetched) < currentKeyLifetime {
+		return key, nil
+	}
+	fetched := time.Now()
+	state, err := s.client.fetchState(ctx, s.id)
+	if err != nil {
+		return key, err
+	}
+	resource, err := s.fetchResource(ctx)
+	if err != nil {
+		return key, err
+	}
+	for _, a := range resource.Authorizations {
+		if account := accountOf(a); s.peer != "" && account != s.peer && account != s.client.account {
+			return key, permanent{ErrForeignMember}
+		}
+	}
+	key = sendingKey{resource.Current.String(), state.Epoch, fetched}
+	s.setSendingKey(key)
+	return key, nil
+}
+
+func (s *Space) setSendingKey(key sendingKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.current = key
+}
+
+// write encrypts content under the current key and submits it, with retries. It encrypts again only
+// if the key has changed, so that the server can recognize a repeated request.
+func (s *Space) write(ctx context.Context, in envelope.Context, content any, submit func(sealed wire.Sealed, epoch int64) error) error {
+	in.Resource, in.Sender = s.resource, s.client.account
+	var sealed wire.Sealed
+	return retry(ctx, func() error {
+		key, err := s.fetchSendingKey(ctx)
+		if err != nil {
+			return err
+		}
+		if in.Key = key.uri; sealed.Key != key.uri {
+			if sealed, err = s.client.keys.seal(ctx, in, content); err != nil {
+				return err
+			}
+		}
+		if err = submit(sealed, key.epoch); hasCode(err, wire.CodeStaleEpoch) {
+			s.setSendingKey(sendingKey{})
+		}
+		return err
+	})
+}

@@ -1,0 +1,131 @@
+package messaging
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	kmswire "github.com/sotto-edge/sotto/kms/wire"
+)
+
+const (
+	maxResponseBytes = 64 << 20 // a full page of the largest messages
+	requestTimeout   = 30 * time.Second
+	firstRetryDelay  = 50 * time.Millisecond
+	maxRetryDelay    = 4 * time.Second
+)
+
+// Error is a refusal by the appliance.
+type Error struct {
+	Status int    // HTTP status code
+	Code   string // stable, such as "not_found" or "forbidden"
+	Detail string
+}
+
+// Error implements error.
+func (e *Error) Error() string {
+	return fmt.Sprintf("messaging: %s (%d %s)", e.Detail, e.Status, e.Code)
+}
+
+func hasCode(err error, code string) bool {
+	refusal, ok := errors.AsType[*Error](err)
+	return ok && refusal.Code == code
+}
+
+// transport sends JSON requests to an appliance.
+type transport struct {
+	url   string
+	http  http.RoundTripper
+	plain http.RoundTripper // http, without the token and the proof
+}
+
+// do makes one attempt. in and out may be nil.
+func (t *transport) do(ctx context.Context, method, path string, in, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var body io.Reader
+	if in != nil {
+		encoded, err := json.Marshal(in)
+		if err != nil {
+			return err
+		}
+		body = bytes.NewReader(encoded)
+	}
+	request, err := http.NewRequestWithContext(ctx, method, t.url+path, body)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := t.http.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Body.Close() }()
+	document, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
+	switch {
+	case err != nil:
+		return err
+	case response.StatusCode >= http.StatusMultipleChoices:
+		problem := wire.Problem{Detail: response.Status}
+		_ = json.Unmarshal(document, &problem) // a proxy's error page has only its status
+		return &Error{response.StatusCode, problem.Code, problem.Detail}
+	case out == nil:
+		return nil
+	}
+	return json.Unmarshal(document, out)
+}
+
+// permanent marks an error of the client itself that no retry can remove.
+type permanent struct{ error }
+
+func (p permanent) Unwrap() error { return p.error }
+
+// isTransient reports whether the same request may succeed later.
+func isTransient(err error) bool {
+	status := 0
+	if e, ok := errors.AsType[*Error](err); ok {
+		if status = e.Status; e.Code == wire.CodeStaleEpoch || e.Code == wire.CodeNonce {
+			return true
+		}
+	} else if e, ok := errors.AsType[*kmswire.Error](err); ok {
+		status = e.Status
+	} else if e, ok := errors.AsType[*identity.Error](err); ok {
+		status = e.Status
+	}
+	if status != 0 {
+		return status == http.StatusTooManyRequests || status >= kmswire.StatusReset
+	}
+	_, isPermanent := errors.AsType[permanent](err)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return !isPermanent && !untrusted && !errors.Is(err, identity.ErrSignedOut) && !errors.Is(err, kms.ErrClosed)
+}
+
+// retry repeats an idempotent operation until it succeeds, fails permanently or the context ends.
+func retry(ctx context.Context, operation func() error) error {
+	for delay := firstRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
+		err := operation()
+		if err == nil || !isTransient(err) {
+			return err
+		}
+		select {
+		case <-time.After(delay/2 + rand.N(delay/2)):
+		case <-ctx.Done():
+			return errors.Join(ctx.Err(), err)
+		}
+	}
+}
+
+// call is do with retries.
+func (t *transport) call(ctx context.Context, method, path string, in, out any) error {
+	return retry(ctx, func() error { return t.do(ctx, method, path, in, out) })
+}

@@ -1,0 +1,81 @@
+package appliance
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/messaging/api"
+	"github.com/sotto-edge/sotto/internal/messaging/hub"
+	"github.com/sotto-edge/sotto/internal/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+// messaging holds the components that serve spaces.
+type messaging struct {
+	hub    *hub.Hub
+	server *api.Server
+}
+
+func servesMessaging(cfg config.Config) bool {
+	return cfg.Messaging.Enabled && cfg.Identity.Domain != "" && cfg.KMS.Domain != ""
+}
+
+// openMessaging adds the messaging API to the handler of the HTTPS port.
+func openMessaging(a *appliance) {
+	if !servesMessaging(a.cfg) {
+		return
+	}
+	m := &messaging{hub: hub.New()}
+	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub}}
+	m.server = api.New(api.Config{
+		Service: spaces.New(service), Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
+		Authenticator: newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays),
+	})
+	mux := http.NewServeMux()
+	mux.Handle(wire.BasePath+"/", m.server)
+	mux.Handle("/", a.meetings.handler)
+	a.meetings.handler = mux
+	if a.cluster != nil {
+		forwardMessagingEvents(a, m.hub)
+	}
+	obs.Expose(a.metrics, "sotto_messaging", func() (api.Stats, error) { return m.server.Stats(), nil })
+	obs.Expose(a.metrics, "sotto_messaging_events", func() (hub.Stats, error) { return m.hub.Stats(), nil })
+	a.group.Go("messaging", func(ctx context.Context) error {
+		<-ctx.Done()
+		m.server.Close()
+		return nil
+	})
+}
+
+// messagingAuthenticator has its own memory of proofs, so that a busy conversation cannot keep a
+// user from joining a meeting.
+type messagingAuthenticator struct {
+	visitors issuer.Visitors
+	url      string // server.url; may be empty
+}
+
+func newMessagingAuthenticator(cfg config.Config, follower *issuer.Follower, replays dpop.ReplayCache) messagingAuthenticator {
+	// A proof is remembered for up to two minutes, and an account makes six requests for each write
+	// that it is allowed.
+	proofs := dpop.NewVerifier(dpop.Config{Remembered: 1_000_000, PerAccount: 6 * 130 * cfg.Messaging.WritesPerSecond, Shared: replays})
+	return messagingAuthenticator{issuer.Visitors{Tokens: follower, Proofs: proofs, SignedOut: follower.SignedOut}, strings.TrimRight(cfg.Server.URL, "/")}
+}
+
+// Authenticate implements api.Authenticator.
+func (m messagingAuthenticator) Authenticate(r *http.Request) (token.Claims, error) {
+	return m.visitors.Recognise(r, cmp.Or(m.url, "https://"+r.Host)+r.URL.EscapedPath(), nil, time.Now())
+}
+
+// Nonce implements api.Authenticator.
+func (m messagingAuthenticator) Nonce() string { return m.visitors.Proofs.Nonce() }
+
+// SignedOut implements api.Authenticator.
+func (m messagingAuthenticator) SignedOut(c token.Claims) bool { return m.visitors.SignedOut(c.Device) }

@@ -1,0 +1,15 @@
+package config
+
+// Messaging configures persistent spaces.
+type Messaging struct {
+	Enabled         bool `toml:"enabled" doc:"Serve spaces to signed-in users. Needs the KMS and the identity service."`
+	WritesPerSecond int  `toml:"writes_per_second" doc:"Rate at which one account may send, edit and make other changes on one node. It may read five times as often, and save up ten seconds of each."`
+}
+
+func defaultMessaging() Messaging { return Messaging{Enabled: true, WritesPerSecond: 10} }
+
+func (m Messaging) validate(wrong func(key, format string, args ...any)) {
+	if m.WritesPerSecond < 1 || m.WritesPerSecond > 100_000 {
+		wrong("messaging.writes_per_second", "%d: want 1 to 100000", m.WritesPerSecond)
+	}
+}

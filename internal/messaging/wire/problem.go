@@ -1,0 +1,52 @@
+package wire
+
+import (
+	"fmt"
+	"net/http"
+)
+
+// Stable error codes.
+const (
+	CodeBadRequest   = "bad_request"
+	CodeUnauthorized = "unauthorized"
+	CodeNonce        = "use_dpop_nonce"
+	CodeForbidden    = "forbidden"
+	CodeNotFound     = "not_found"
+	CodeConflict     = "conflict"
+	CodeStaleEpoch   = "stale_epoch"
+	CodeTooLarge     = "too_large"
+	CodeRateLimited  = "rate_limited"
+	CodeUnavailable  = "unavailable"
+	CodeInternal     = "internal"
+)
+
+var statusOfCode = map[string]int{
+	CodeBadRequest: http.StatusBadRequest, CodeUnauthorized: http.StatusUnauthorized, CodeNonce: http.StatusUnauthorized,
+	CodeForbidden: http.StatusForbidden, CodeNotFound: http.StatusNotFound, CodeConflict: http.StatusConflict,
+	CodeStaleEpoch: http.StatusConflict, CodeTooLarge: http.StatusRequestEntityTooLarge,
+	CodeRateLimited: http.StatusTooManyRequests, CodeUnavailable: http.StatusServiceUnavailable,
+	CodeInternal: http.StatusInternalServerError,
+}
+
+// Problem is an error response (RFC 9457).
+type Problem struct {
+	Status int    `json:"status"`
+	Title  string `json:"title"`
+	Code   string `json:"code"`
+	Detail string `json:"detail"`
+}
+
+// Errorf returns a Problem with one of the stable codes.
+func Errorf(code, format string, args ...any) *Problem {
+	status := statusOfCode[code]
+	return &Problem{Status: status, Title: http.StatusText(status), Code: code, Detail: fmt.Sprintf(format, args...)}
+}
+
+// Error implements error.
+func (p *Problem) Error() string { return p.Detail }
+
+// GetStatus implements huma.StatusError.
+func (p *Problem) GetStatus() int { return p.Status }
+
+// ContentType implements huma.ContentTypeFilter.
+func (p *Problem) ContentType(string) string { return "application/problem+json" }

@@ -1,0 +1,60 @@
+package wire
+
+// The event socket.
+const (
+	SocketPath  = BasePath + "/events"
+	Subprotocol = "sotto.messaging.v1"
+
+	MaxWatched = 200 // accounts whose presence one socket follows
+)
+
+// Types of commands and events.
+const (
+	TypeAuthenticate = "authenticate" // command
+	TypeWatch        = "watch"        // command
+	TypeTyping       = "typing"       // both
+	TypePresence     = "presence"     // both
+	TypeReady        = "ready"
+	TypeRefused      = "refused" // the reply to a failed authenticate
+	TypeError        = "error"
+	TypeMessage      = "message"
+	TypeSpace        = "space"
+	TypeRead         = "read"
+	TypeResync       = "resync"
+)
+
+// Presence states.
+const (
+	Active  = "active"
+	Away    = "away"
+	Offline = "offline"
+)
+
+// Command is a frame from a client.
+type Command struct {
+	Type string `json:"type"`
+
+	Authorization string `json:"authorization,omitempty"` // as the HTTP header
+	Proof         string `json:"proof,omitempty"`         // as the DPoP header
+
+	Space    string   `json:"space,omitempty"`
+	Thread   int64    `json:"thread,omitempty"`
+	State    string   `json:"state,omitempty"`
+	Accounts []string `json:"accounts,omitempty"`
+}
+
+// Event is a frame from the server.
+type Event struct {
+	Type string `json:"type"`
+
+	Space    string   `json:"space,omitempty"`
+	Message  *Message `json:"message,omitempty"`
+	Account  string   `json:"account,omitempty"`
+	Sequence int64    `json:"sequence,omitempty"`
+	Thread   int64    `json:"thread,omitempty"`
+	State    string   `json:"state,omitempty"`
+
+	ExpiresIn int64    `json:"expiresIn,omitempty"` // seconds until the socket closes, unless it authenticates again
+	Error     *Problem `json:"error,omitempty"`
+	Nonce     string   `json:"nonce,omitempty"`
+}

@@ -1,0 +1,176 @@
+// Package wire defines the objects of the messaging API (docs/reference/messaging-api.md), which
+// the server and the Go client share. All content in them is ciphertext.
+package wire
+
+import "time"
+
+// BasePath is the prefix of all routes.
+const BasePath = "/api/v1/messaging"
+
+// Limits that the server enforces.
+const (
+	MaxMembers        = 1000     // of a space
+	MaxMentions       = 100      // of a message
+	MaxMessageBytes   = 64 << 10 // ciphertext
+	MaxTitleBytes     = 2 << 10  // ciphertext
+	MaxReactionsBytes = 1 << 10  // ciphertext of one member's reactions to one message
+	MaxPageSize       = 200      // messages or spaces
+)
+
+// Kinds of spaces.
+const (
+	Direct = "direct"
+	Group  = "group"
+)
+
+// Roles of members, as in the KMS.
+const (
+	Participant = "participant"
+	Moderator   = "moderator"
+)
+
+// Kinds of messages. The server writes Joined and Left, which have no content.
+const (
+	Text   = "text"
+	Joined = "joined"
+	Left   = "left"
+)
+
+// Notification settings of a member.
+const (
+	NotifyAll      = "all"
+	NotifyMentions = "mentions"
+	NotifyNone     = "none"
+)
+
+// Sealed is content encrypted under a key of a space.
+type Sealed struct {
+	Key  string `json:"key" maxLength:"320" doc:"URI of the KMS key."`
+	Data []byte `json:"data" doc:"Nonce, ciphertext and tag."`
+}
+
+// Title is the encrypted title of a space.
+type Title struct {
+	Sender  string `json:"sender" doc:"Account that set the title."`
+	Content Sealed `json:"content"`
+}
+
+// Space is a conversation as one of its members sees it.
+type Space struct {
+	ID        string    `json:"id" doc:"UUID of the KMS resource."`
+	Domain    string    `json:"domain" doc:"Organization whose KMS holds the resource."`
+	Kind      string    `json:"kind" enum:"direct,group"`
+	Moderated bool      `json:"moderated" doc:"Only moderators change the title and the members."`
+	Peer      string    `json:"peer,omitempty" doc:"The other account of a direct space."`
+	Title     *Title    `json:"title,omitempty"`
+	Members   int       `json:"members" doc:"Number of members."`
+	External  bool      `json:"external" doc:"A member belongs to another organization."`
+	Epoch     int64     `json:"epoch" doc:"Increases with each change of the members."`
+	Sequence  int64     `json:"sequence" doc:"Sequence number of the last message."`
+	Version   int64     `json:"version" doc:"Increases by one with each change of a message."`
+	Updated   time.Time `json:"updated" doc:"Time of the last message."`
+
+	Role           string `json:"role" enum:"participant,moderator"`
+	JoinedVersion  int64  `json:"joinedVersion" doc:"Version of the space before you joined."`
+	JoinedSequence int64  `json:"joinedSequence" doc:"Sequence number of the last message before you joined."`
+	Read           int64  `json:"read" doc:"Sequence number up to which you have read."`
+	Mentioned      int64  `json:"mentioned" doc:"Sequence number of the last message that mentions you."`
+	Notify         string `json:"notify" enum:"all,mentions,none"`
+}
+
+// Resource returns the URI of the space's KMS resource.
+func (s Space) Resource() string { return "kms://" + s.Domain + "/resources/" + s.ID }
+
+// Spaces is a page of spaces, ordered by ID.
+type Spaces struct {
+	Spaces []Space `json:"spaces" nullable:"false"`
+	More   bool    `json:"more"`
+}
+
+// Member is an account in a space.
+type Member struct {
+	Account string `json:"account" maxLength:"320" doc:"USER@DOMAIN, with the opaque user ID."`
+	Role    string `json:"role" enum:"participant,moderator"`
+	Read    int64  `json:"read,omitempty" readOnly:"true" doc:"Sequence number up to which the member has read."`
+}
+
+// Members lists all members of a space.
+type Members struct {
+	Epoch   int64    `json:"epoch"`
+	Members []Member `json:"members" nullable:"false"`
+}
+
+// NewSpace registers a KMS resource as a space.
+type NewSpace struct {
+	ID        string   `json:"id" maxLength:"36" doc:"UUID of a resource at your organization's KMS."`
+	Kind      string   `json:"kind" enum:"direct,group"`
+	Moderated bool     `json:"moderated,omitempty"`
+	Title     *Sealed  `json:"title,omitempty"`
+	Members   []Member `json:"members,omitempty" maxItems:"999" doc:"Members besides you."`
+}
+
+// MemberChange repeats a change that has been made at the KMS.
+type MemberChange struct {
+	Add    []Member `json:"add,omitempty" maxItems:"1000" doc:"A present member can only be promoted."`
+	Remove []string `json:"remove,omitempty" maxItems:"1000"`
+	Epoch  int64    `json:"epoch,omitempty" doc:"If set, the change applies only in this epoch."`
+}
+
+// Settings are a member's own settings for a space. Omitted fields keep their value.
+type Settings struct {
+	Read   int64  `json:"read,omitempty" minimum:"0" doc:"Never moves backwards."`
+	Notify string `json:"notify,omitempty" enum:"all,mentions,none"`
+}
+
+// Message is the current state of a message.
+type Message struct {
+	Sequence  int64       `json:"sequence" doc:"Position in the space, from 1."`
+	Version   int64       `json:"version" doc:"Version of the space at the last change of the message."`
+	ID        string      `json:"id"`
+	Kind      string      `json:"kind" enum:"text,joined,left"`
+	Sender    string      `json:"sender"`
+	Thread    int64       `json:"thread,omitempty" doc:"Sequence number of the message that this one replies to."`
+	Replies   int64       `json:"replies,omitempty" doc:"Number of replies, including deleted ones."`
+	Revision  int64       `json:"revision,omitempty" doc:"Number of edits."`
+	Created   time.Time   `json:"created"`
+	Content   *Sealed     `json:"content,omitempty"`
+	Accounts  []string    `json:"accounts,omitempty" doc:"Accounts that are mentioned, or that joined or left."`
+	Reactions []Reactions `json:"reactions,omitempty"`
+	DeletedBy string      `json:"deletedBy,omitempty"`
+}
+
+// Reactions are all reactions of one member to one message.
+type Reactions struct {
+	Sender  string `json:"sender"`
+	Content Sealed `json:"content"`
+}
+
+// Messages is a page of messages in ascending order.
+type Messages struct {
+	Messages []Message `json:"messages" nullable:"false"`
+	Version  int64     `json:"version" doc:"Pass it as after to list later changes."`
+	More     bool      `json:"more"`
+}
+
+// NewMessage is a message to send.
+type NewMessage struct {
+	ID       string   `json:"id" pattern:"^[A-Za-z0-9_-]{16,64}$" doc:"Random. Repeating it returns the stored message."`
+	Epoch    int64    `json:"epoch" doc:"Epoch of the space, read before the current key was fetched."`
+	Thread   int64    `json:"thread,omitempty" minimum:"0"`
+	Content  Sealed   `json:"content"`
+	Mentions []string `json:"mentions,omitempty" maxItems:"100"`
+}
+
+// Edit replaces the content of a message.
+type Edit struct {
+	Epoch    int64    `json:"epoch"`
+	Revision int64    `json:"revision" minimum:"1" doc:"The current revision plus one."`
+	Content  Sealed   `json:"content"`
+	Mentions []string `json:"mentions,omitempty" maxItems:"100"`
+}
+
+// Replacement sets a title or a member's reactions.
+type Replacement struct {
+	Epoch   int64   `json:"epoch"`
+	Content *Sealed `json:"content,omitempty" doc:"Omit it to remove the title or the reactions."`
+}
