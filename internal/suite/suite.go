@@ -24,15 +24,16 @@ type Name string
 // cores. scripts/suite.sh reads the names from this file: the value of a
 // constant is its identifier in lower case.
 const (
-	Appliance Name = "appliance" // the binary: commands, configuration, restarts, backups
-	Cluster   Name = "cluster"   // several nodes: failover, partitions, drain, upgrade, cascade
-	Keys      Name = "keys"      // key service, secure channel, accounts
-	Media     Name = "media"     // SFU, Go client, recording
-	Messaging Name = "messaging" // spaces, files, search, compliance
-	Signaling Name = "signaling" // meetings, WebSocket, WHIP
-	Storage   Name = "storage"   // database engines, crashes, injected faults
-	Tools     Name = "tools"     // benchmark programs and their peers
-	TURN      Name = "turn"      // TURN server and relay
+	Appliance  Name = "appliance"  // the binary: commands, configuration, restarts, backups
+	Cluster    Name = "cluster"    // several nodes: failover, partitions, drain, upgrade, cascade
+	Keys       Name = "keys"       // key service, secure channel, accounts
+	Media      Name = "media"      // SFU, Go client, recording
+	Messaging  Name = "messaging"  // spaces, files, search, compliance
+	Operations Name = "operations" // packages, certificates, proxies, restores, monitoring
+	Signaling  Name = "signaling"  // meetings, WebSocket, WHIP
+	Storage    Name = "storage"    // database engines, crashes, injected faults
+	Tools      Name = "tools"      // benchmark programs and their peers
+	TURN       Name = "turn"       // TURN server and relay
 )
 
 // The suites that need an otherwise idle machine. They run one package at a
