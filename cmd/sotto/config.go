@@ -1,15 +1,17 @@
 package main
 
 import (
-	"errors"
+	"cmp"
+	"context"
 	"fmt"
 
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/control/config"
 )
 
 type configCommand struct {
 	Print  configPrint  `cmd:"" default:"1" help:"Print the annotated configuration with its defaults."`
-	Check  configCheck  `cmd:"" help:"Validate a configuration file and report errors with line numbers."`
+	Check  configCheck  `cmd:"" help:"Validate a configuration file and the SOTTO_ variables, and report all errors with line numbers."`
 	Import configImport `cmd:"" help:"Convert coturn's turnserver.conf, and list the options that cannot be carried over."`
 }
 
@@ -22,23 +24,34 @@ func (configPrint) Run(env environment) error {
 }
 
 type configCheck struct {
-	File string `arg:"" help:"Configuration file."`
+	File      string `arg:"" optional:"" help:"Configuration file (default: none, only the environment)."`
+	Data      string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
+	Effective bool   `help:"Print every value with its source, and with secrets masked."`
+	Offline   bool   `help:"Do not check certificates, directories and addresses: the configuration is for another machine."`
 }
 
-// Run validates the file.
+// Run validates the file and the environment as serve would read them.
 func (c configCheck) Run(env environment) error {
-	cfg, err := config.LoadFile(c.File)
-	var invalid *config.Invalid
-	if errors.As(err, &invalid) {
-		fmt.Fprintln(env.err, err)
-		return failed{1}
-	}
+	report, err := config.Read(c.File, env.environ)
 	if err != nil {
 		return err
 	}
-	for _, w := range cfg.TURN.Warnings() {
-		fmt.Fprintf(env.err, "%s: warning: %s: %s\n", c.File, w.Key, w.What)
+	if !c.Offline {
+		// Without a home directory there is no default; serve is then given -data.
+		dir, _ := config.ResolveDataDir(cmp.Or(c.Data, report.Config.Server.DataDir), env.getenv, env.uid)
+		appliance.Preflight(context.Background(), report, dir)
 	}
-	fmt.Fprintf(env.out, "%s is valid\n", c.File)
+	if err = report.Err(); err != nil {
+		fmt.Fprintln(env.err, err)
+	}
+	report.WriteWarnings(env.err)
+	switch {
+	case err != nil:
+		return failed{1}
+	case c.Effective:
+		fmt.Fprint(env.out, report.Effective())
+	default:
+		fmt.Fprintf(env.out, "%s is valid\n", cmp.Or(c.File, "the configuration"))
+	}
 	return nil
 }

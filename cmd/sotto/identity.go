@@ -31,6 +31,7 @@ type identityServe struct {
 	PerSource   int           `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
 	Backups     scheduleFlags `embed:"" prefix:"backup-"`
 	endpointFlags
+	databaseFileFlag
 }
 
 // Run serves until SIGINT or SIGTERM.

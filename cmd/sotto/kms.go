@@ -48,6 +48,7 @@ type kmsServe struct {
 	Backups  scheduleFlags     `embed:"" prefix:"backup-"`
 	Unseal   unsealFlags       `embed:""`
 	endpointFlags
+	databaseFileFlag
 }
 
 // syslogFlags converts to kmsserver.Syslog.

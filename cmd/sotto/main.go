@@ -16,7 +16,7 @@ import (
 )
 
 func main() {
-	os.Exit(execute(os.Args[1:], environment{in: os.Stdin, out: os.Stdout, err: os.Stderr, getenv: os.Getenv, uid: os.Getuid()}))
+	os.Exit(execute(os.Args[1:], environment{in: os.Stdin, out: os.Stdout, err: os.Stderr, getenv: os.Getenv, environ: os.Environ(), uid: os.Getuid()}))
 }
 
 // environment is a command's view of the process, which tests replace.
@@ -24,6 +24,7 @@ type environment struct {
 	in       io.Reader // nil: no input
 	out, err io.Writer
 	getenv   func(string) string
+	environ  []string // for the configuration
 	uid      int
 }
 
@@ -83,7 +84,9 @@ func execute(args []string, env environment) (code int) {
 		}
 		return 2
 	}
-	err = command.Run()
+	if err = resolveServiceDatabase(command, env.getenv); err == nil {
+		err = command.Run()
+	}
 	var reported failed
 	switch {
 	case err == nil:
@@ -91,7 +94,7 @@ func execute(args []string, env environment) (code int) {
 	case errors.As(err, &reported):
 		return reported.code
 	}
-	fmt.Fprintf(env.err, "sotto: %v\n", err)
+	printError(env, command.Command(), err)
 	return 1
 }
 
@@ -120,12 +123,21 @@ type location struct {
 	Data   string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 }
 
-// load reads the configuration and resolves the data directory.
+// load reads the configuration from the file and the environment, and resolves the data directory.
 func (l location) load(env environment) (config.Config, string, error) {
-	cfg, err := config.LoadFile(l.Config)
+	report, err := config.Read(l.Config, env.environ)
 	if err != nil {
-		return cfg, "", err
+		return config.Config{}, "", err
 	}
+	return l.resolve(env, report)
+}
+
+// resolve returns the configuration of a valid report, and the data directory.
+func (l location) resolve(env environment, report *config.Report) (config.Config, string, error) {
+	if err := report.Err(); err != nil {
+		return config.Config{}, "", err
+	}
+	cfg := report.Config
 	if l.Data != "" {
 		cfg.Server.DataDir = l.Data
 	}

@@ -7,7 +7,6 @@ import (
 	"runtime/debug"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -42,15 +41,8 @@ func (c serveCommand) Run(env environment) error {
 }
 
 func (c serveCommand) serve(ctx context.Context, env environment) error {
-	cfg, dir, err := c.load(env)
-	if err != nil {
-		return err
-	}
-	return appliance.Run(ctx, appliance.Options{
-		Config: cfg, DataDir: dir, Version: version, CPUProfile: c.CPUProfile, Process: c.process, Stdout: env.out, Stderr: env.err,
-		Reload: func() (config.Config, error) {
-			cfg, _, err := c.load(env)
-			return cfg, err
-		},
+	return c.runServer(env, func(opts appliance.Options) error {
+		opts.CPUProfile, opts.Process = c.CPUProfile, c.process
+		return appliance.Run(ctx, opts)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/sotto-edge/sotto/cmd/internal/appliance"
-	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/run"
 )
 
@@ -17,15 +16,5 @@ type turnOnlyCommand struct {
 func (c turnOnlyCommand) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	cfg, dir, err := c.load(env)
-	if err != nil {
-		return err
-	}
-	return appliance.RunTURN(ctx, appliance.Options{
-		Config: cfg, DataDir: dir, Version: version, Stdout: env.out, Stderr: env.err,
-		Reload: func() (config.Config, error) {
-			cfg, _, err := c.load(env)
-			return cfg, err
-		},
-	}, c.Admin)
+	return c.runServer(env, func(opts appliance.Options) error { return appliance.RunTURN(ctx, opts, c.Admin) })
 }

@@ -37,5 +37,5 @@ func TestConfiguration(t *testing.T) {
 
 	// The list is itself a configuration file. The other file sets keys to other values than their defaults.
 	run(t, binary, "config", "check", "testdata/config.txt")
-	run(t, binary, "config", "check", "testdata/release/every-key.toml")
+	run(t, binary, "config", "check", "-offline", "testdata/release/every-key.toml")
 }

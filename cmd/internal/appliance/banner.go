@@ -6,12 +6,18 @@ import (
 	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
 )
 
-// printBanner prints the addresses and the token that a new user needs.
+// printBanner prints the addresses that a new user needs, and the owner token if this start
+// generated it.
 func (a *appliance) printBanner() {
 	if a.meetings == nil {
 		a.printWitnessBanner()
+		return
+	}
+	if a.cfg.Log.Format == "json" {
+		a.printJSONBanner()
 		return
 	}
 	in := a.instance()
@@ -21,7 +27,11 @@ func (a *appliance) printBanner() {
 	for _, u := range a.remoteURLs() {
 		fmt.Fprintf(&b, "               %s\n", u)
 	}
-	fmt.Fprintf(&b, "  Owner token  %s\n", a.meetings.ownerToken)
+	if file := datadir.OwnerToken(a.dir); a.meetings.ownerToken == "" {
+		fmt.Fprintf(&b, "  Owner token  in %s\n", file)
+	} else {
+		fmt.Fprintf(&b, "  Owner token  %s\n               printed only once; it is kept in %s\n", a.meetings.ownerToken, file)
+	}
 	if a.cfg.Server.LoopbackTrusted() {
 		fmt.Fprintf(&b, "               required to create a meeting from another machine\n")
 	} else {
@@ -44,6 +54,17 @@ func (a *appliance) printBanner() {
 	b.WriteString(a.describeCertificate())
 	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
 	fmt.Fprint(a.opts.Stdout, b.String())
+	a.logServing()
+}
+
+// printJSONBanner prints the facts of the banner that the log does not have.
+func (a *appliance) printJSONBanner() {
+	file := datadir.OwnerToken(a.dir)
+	if a.meetings.ownerToken != "" {
+		service.PrintJSON(a.opts.Stdout, "owner token created", "owner_token", a.meetings.ownerToken, "file", file)
+	}
+	service.PrintJSON(a.opts.Stdout, "data directory", "data", a.dir, "owner_token_file", file,
+		"admin_token_file", datadir.AdminToken(a.dir), "loopback_trusted", a.cfg.Server.LoopbackTrusted())
 	a.logServing()
 }
 

@@ -66,7 +66,9 @@ func (a *appliance) printWitnessBanner() {
 	fmt.Fprintf(&b, "  Admin        %s, token in %s\n", a.instance().Admin, datadir.AdminToken(a.dir))
 	fmt.Fprintf(&b, "  Data         %s\n\n", a.dir)
 	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
-	fmt.Fprint(a.opts.Stdout, b.String())
+	if a.cfg.Log.Format != "json" {
+		fmt.Fprint(a.opts.Stdout, b.String())
+	}
 	a.log.Info("serving", "version", a.opts.Version, "admin", a.instance().Admin, "witness_only", true)
 }
 

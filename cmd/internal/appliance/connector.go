@@ -25,6 +25,7 @@ func connectorService(cfg config.Config, data string) supervisor.Service {
 	return supervisor.Service{
 		Name: "recorder", FallbackUID: 60903, Dirs: []string{dir}, ReadySocket: datadir.RecorderSocket(dir),
 		Args: []string{"recording", "serve", "--data=" + dir, "--domain=" + cfg.KMS.Domain, "--kms-roots=" + roots},
+		Env:  logEnvironment(cfg.Log),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"os"
 	"sync"
 	"time"
 
@@ -67,7 +68,7 @@ type meetings struct {
 	rooms      *signaling.Rooms
 	tokens     *signaling.Tokens
 	handler    http.Handler
-	ownerToken string
+	ownerToken string // for the banner; empty unless this start generated it
 	url        string // base URL of links; set before anything is served
 }
 
@@ -86,11 +87,14 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	if err != nil {
 		return nil, err
 	}
+	_, statErr := os.Stat(datadir.OwnerToken(dir))
 	owner, text, err := token.LoadBearer(datadir.OwnerToken(dir))
 	if err != nil {
 		return nil, err
 	}
-	m.ownerToken = text
+	if statErr != nil {
+		m.ownerToken = text
+	}
 	m.tokens = &signaling.Tokens{Signer: token.NewSigner(seed.Derive("tokens")), Owner: owner}
 	database := datadir.CoreStore(dir, cfg)
 	database.SmallCache, database.Log = true, log

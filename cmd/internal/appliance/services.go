@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -31,7 +32,15 @@ func childServices(cfg config.Config, dir string) []supervisor.Service {
 	if runsIdentity(cfg.Identity) {
 		out = append(out, identityService(cfg, dir))
 	}
+	for i := range out {
+		out[i].Env = append(out[i].Env, logEnvironment(cfg.Log)...)
+	}
 	return out
+}
+
+// logEnvironment returns the variables that configure the log of a service.
+func logEnvironment(cfg config.Log) []string {
+	return []string{service.LogFormatVariable + "=" + cfg.Format, service.LogLevelVariable + "=" + cfg.Level}
 }
 
 // runsKMS reports whether the appliance runs the KMS itself.

@@ -121,9 +121,6 @@ func (r *turnServer) open(cfg config.Config, cert *tlscert.Source, port *tcpmux.
 	if r.engine.Degraded != nil {
 		r.log.Warn("TURN kernel offload is unavailable or incomplete", "engine", r.engine.offloader.Engine(), "err", oneLine(r.engine.Degraded))
 	}
-	for _, w := range r.cfg.Warnings() {
-		r.log.Warn("configuration warning", "key", w.Key, "problem", w.What)
-	}
 	tc := r.newServerConfig()
 	listeners := &turnListenerSet{cfg: r.cfg, log: r.log, cert: cert, sockets: r.sockets, engine: &r.engine}
 	r.network = turnNetwork{cfg: cfg, log: r.log, public: r.public, node: node, listeners: listeners, policies: []*policy.Peers{tc.Peers}}

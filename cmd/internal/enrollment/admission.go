@@ -30,12 +30,19 @@ func IsWaiting(readiness error) bool {
 	return readiness != nil && strings.HasPrefix(readiness.Error(), waitingPrefix)
 }
 
-// Await returns nil once the instance may serve or the context has ended, and changes nothing. A
-// refused instance that is supervised reports the reason on its readiness socket and keeps checking,
-// so that it starts as soon as it has joined. Any other instance returns the reason.
+// Await returns nil once the instance may serve or the context has ended. Its only change is to move
+// an unused instance to a new domain. A refused instance that is supervised reports the reason on its
+// readiness socket and keeps checking, so that it starts as soon as it has joined. Any other instance
+// returns the reason.
 func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logger) (err error) {
 	var refused refusal
-	if err = in.checkAdmission(ctx); !errors.As(err, &refused) || !in.Supervised {
+	admit := func() error {
+		if err := in.adoptDomain(ctx, log); err != nil {
+			return err
+		}
+		return in.checkAdmission(ctx)
+	}
+	if err = admit(); !errors.As(err, &refused) || !in.Supervised {
 		return err
 	}
 	listener, err := door.Unix(readySocket)
@@ -58,7 +65,7 @@ func (in Instance) Await(ctx context.Context, readySocket string, log *slog.Logg
 		case <-ctx.Done():
 			return nil
 		}
-		if err := in.checkAdmission(ctx); !errors.As(err, &refused) {
+		if err := admit(); !errors.As(err, &refused) {
 			return err
 		}
 		if reason.Swap(refused) != refused {

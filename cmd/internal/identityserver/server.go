@@ -5,14 +5,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
@@ -185,27 +183,4 @@ func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelSe
 	}
 	c.printBanner(claim)
 	return nil
-}
-
-// printBanner prints the start-up banner. Under an appliance, which has its own banner, it prints
-// only the claim code.
-func (c Config) printBanner(claim string) {
-	if run.Supervised() {
-		if claim != "" {
-			fmt.Fprintf(c.Stdout, "  Claim code   %s\n               sign up with this code to become the first administrator of %s\n\n", claim, c.Domain)
-		}
-		return
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "\n  Identity service for %s\n\n", c.Domain)
-	if claim != "" {
-		fmt.Fprintf(&b, "  Claim code   %s\n               sign up with this code to become the first administrator\n", claim)
-	}
-	fmt.Fprintf(&b, "  Serving      %s\n", c.SocketDir)
-	fmt.Fprintf(&b, "  Data         %s\n", c.Data)
-	if c.Endpoint.Cert == "" {
-		fmt.Fprintf(&b, "  Certificate  %s (self-signed; give it to clients as their trust root)\n", known.CertificateFile(c.Data))
-	}
-	fmt.Fprintf(&b, "  Press Ctrl-C to stop.\n\n")
-	fmt.Fprint(c.Stdout, b.String())
 }

@@ -266,6 +266,14 @@ func (c Config) acceptClients(group *run.Group, server *kms.Server, log *slog.Lo
 		group.Go("relay "+relay.URL(), relay.Serve(serve))
 		addresses = append(addresses, relay.URL())
 	}
+	if service.WantsJSON() {
+		attributes := []any{"service", "kms", "domain", c.Domain, "addresses", addresses, "data", c.Data}
+		if !c.Unseal.withoutFile() {
+			attributes = append(attributes, "seal_key_file", c.Unseal.KeyFile)
+		}
+		service.PrintJSON(c.Stdout, "serving", attributes...)
+		return nil
+	}
 	fmt.Fprintf(c.Stdout, "\n  KMS for %s\n\n", c.Domain)
 	for _, w := range addresses {
 		fmt.Fprintf(c.Stdout, "  Serving      %s\n", w)

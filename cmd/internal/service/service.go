@@ -1,14 +1,7 @@
 // Package service has the parts that the KMS process and the identity process share.
 package service
 
-import (
-	"errors"
-	"io"
-	"log/slog"
-
-	"github.com/sotto-edge/sotto/internal/obs"
-	"github.com/sotto-edge/sotto/internal/run"
-)
+import "errors"
 
 // Endpoint configures the certificate that identifies a service to clients, and the appliance
 // through which remote clients reach it.
@@ -28,16 +21,4 @@ func (e Endpoint) Validate() error {
 		return errors.New("--relay requires --relay-token-file")
 	}
 	return nil
-}
-
-// NewLogger returns the logger of a service: text, or JSON when an appliance supervises the
-// process and forwards its log.
-func NewLogger(w io.Writer) *slog.Logger {
-	log, control := obs.NewLogger(w)
-	if run.Supervised() {
-		if err := control.Set("json", "info"); err != nil {
-			panic(err) // the arguments are constants
-		}
-	}
-	return log
 }

@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"os/exec"
@@ -78,7 +79,7 @@ func Main(ctx context.Context, serve func(context.Context, *Process) error) erro
 		return err
 	}
 	if err != nil { // the successor serves, whatever went wrong here
-		fmt.Fprintf(os.Stderr, "sotto: stop the replaced server: %v\n", err)
+		slog.Error("the replaced server did not stop cleanly", "err", err)
 	}
 	return p.becomeSupervisor()
 }

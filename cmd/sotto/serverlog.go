@@ -1,0 +1,69 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+// jsonLogError is the error of a server whose configuration selects the JSON log.
+type jsonLogError struct{ error }
+
+func (e jsonLogError) Unwrap() error { return e.error }
+
+// runServer loads the configuration, logs its warnings, and calls serve. Libraries that use the
+// default logger follow the configured format.
+func (l location) runServer(env environment, serve func(appliance.Options) error) error {
+	log, control := obs.NewLogger(env.err)
+	slog.SetDefault(log)
+	var format string
+	load := func() (config.Config, string, error) {
+		report, err := config.Read(l.Config, env.environ)
+		if err != nil {
+			return config.Config{}, "", err
+		}
+		if report.Err() == nil || format == "" { // a refused reload changes nothing
+			format = report.Config.Log.Format
+			if control.Set(format, report.Config.Log.Level) != nil {
+				_ = control.Set(format, "info") // the report has the problem
+			}
+		}
+		for _, w := range report.Warnings {
+			log.Warn("configuration warning", "key", w.Key, "problem", w.What, "file", l.Config, "line", w.Line)
+		}
+		return l.resolve(env, report)
+	}
+	cfg, dir, err := load()
+	if err == nil {
+		err = serve(appliance.Options{
+			Config: cfg, DataDir: dir, Version: version, Stdout: env.out, Stderr: env.err,
+			Reload: func() (config.Config, error) {
+				cfg, _, err := load()
+				return cfg, err
+			},
+		})
+	}
+	if err != nil && format == "json" {
+		return jsonLogError{err}
+	}
+	return err
+}
+
+// printError reports the error that ends a command. A server with a JSON log writes it as a record;
+// the appliance does that for its children.
+func printError(env environment, command string, err error) {
+	_, isJSON := errors.AsType[jsonLogError](err)
+	isServer := strings.HasSuffix(command, "serve") || command == "turn" || command == "sip"
+	if !isJSON && (!isServer || !service.WantsJSON() || run.Supervised()) {
+		fmt.Fprintf(env.err, "sotto: %v\n", err)
+		return
+	}
+	slog.New(slog.NewJSONHandler(env.err, nil)).Error("exiting", "err", err.Error())
+}
