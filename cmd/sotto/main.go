@@ -42,7 +42,12 @@ type commands struct {
 	Doctor    doctorCommand    `cmd:"" help:"Check this machine's ports, buffers, clock, certificate and addresses, and suggest fixes."`
 	Ctl       ctlCommand       `cmd:"" help:"Manage a running appliance: meetings, TURN, accounts and logs."`
 	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
-	Version   versionCommand   `cmd:"" help:"Print the version."`
+	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
+
+	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
+	Completion    completionCommand    `cmd:"" help:"Print the completion script for a shell."`
+	CompleteWords completeWordsCommand `cmd:"" hidden:"" help:"Print the completions of a command line. The completion scripts use this."`
+	Man           manCommand           `cmd:"" help:"Print the manual page in roff format."`
 }
 
 // failed is an error that has already been reported; it only sets the exit code.
@@ -75,7 +80,7 @@ func execute(args []string, env environment) (code int) {
 	if err != nil {
 		panic(err) // the command structs are invalid
 	}
-	command, err := parser.Parse(longFlags(args))
+	command, err := parser.Parse(expandVersionFlag(longFlags(args)))
 	if err != nil {
 		fmt.Fprintf(env.err, "sotto: %v\n", err)
 		var parse *kong.ParseError

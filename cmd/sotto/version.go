@@ -1,37 +1,60 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 )
 
-// version is the next release's, unless a release build sets it with -ldflags.
-var version = "0.1.0-dev"
+// A release build sets these with -ldflags.
+var (
+	version = "0.1.0-dev" // of the next release
+	commit  = ""
+)
 
 type versionCommand struct{}
 
 // Run prints the version and the build information.
 func (versionCommand) Run(env environment) error {
-	fmt.Fprintf(env.out, "sotto %s %s %s/%s%s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH, revision())
+	info, _ := debug.ReadBuildInfo()
+	line := fmt.Sprintf("sotto %s %s %s/%s %s", version, runtime.Version(), runtime.GOOS, runtime.GOARCH, findRevision(info))
+	fmt.Fprintln(env.out, strings.TrimSpace(line))
 	return nil
 }
 
-// revision returns the commit, if the build recorded it.
-func revision() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
+// expandVersionFlag turns `sotto --version` into `sotto version`. A flag of the root command would
+// appear in the help of every subcommand.
+func expandVersionFlag(args []string) []string {
+	if len(args) == 1 && args[0] == "--version" {
+		return []string{"version"}
 	}
-	commit, dirty := "", ""
+	return args
+}
+
+var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})$`)
+
+// findRevision returns the commit, followed by "+" if the source was modified. `go install` records
+// only the module's version, which is a tag or ends in the commit.
+func findRevision(info *debug.BuildInfo) string {
+	if commit != "" || info == nil {
+		return commit
+	}
+	revision, dirty := "", ""
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
-			commit = " " + s.Value[:min(12, len(s.Value))]
+			revision = s.Value[:min(12, len(s.Value))]
 		case s.Key == "vcs.modified" && s.Value == "true":
 			dirty = "+"
 		}
 	}
-	return cmp.Or(commit, "") + dirty
+	if revision != "" || info.Main.Version == "(devel)" {
+		return revision + dirty
+	}
+	if match := pseudoVersion.FindStringSubmatch(info.Main.Version); match != nil {
+		return match[1]
+	}
+	return info.Main.Version
 }

@@ -110,6 +110,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 		return errors.Join(err, a.stop())
 	}
 	a.upgrader.running.Unlock()
+	notifyReady(opts.Version, log)
 	<-a.group.Context().Done()
 	a.upgrader.running.Lock()
 	return a.stop()
@@ -227,7 +228,7 @@ func (a *appliance) start(ctx context.Context) error {
 		a.meetings.identity.child = findChild(a.children, "identity")
 		a.group.Go("identity", a.meetings.identity.follower.Run)
 	}
-	if child := findChild(a.children, "kms"); child != nil && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
+	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
 	superviseLiveStreams(a)
@@ -296,11 +297,14 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
 	schedule, services := backups.ScheduleOf(a.cfg.Backup), childServices(a.cfg, a.dir)
 	a.passRole(services)
+	if err := a.announceToUnits(); err != nil {
+		return err
+	}
 	if err := schedule.ConfigureServices(services, a.dir, a.log); err != nil {
 		return err
 	}
 	for _, s := range services {
-		schedule.Expose(metrics, s.Name, datadir.OfService(a.dir, s.Name))
+		schedule.Expose(metrics, s.Name, datadir.Published(a.dir, s.Name))
 	}
 	if runsConnector(a.cfg.Recording) {
 		services = append(services, connectorService(a.cfg, a.dir))

@@ -62,7 +62,7 @@ func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, lo
 	}
 	socketDir := identitySocketDir(idCfg, dir)
 	l := &identityLink{
-		domain: idCfg.Domain, roots: func() ([][]byte, error) { return certfile.LoadSelfSigned(datadir.Identity(dir)) },
+		domain: idCfg.Domain, roots: func() ([][]byte, error) { return certfile.LoadSelfSigned(datadir.Published(dir, "identity")) },
 		relay: relay.New(relay.Config{Service: "identity", Authorized: authorized, Log: log}),
 	}
 	if idCfg.RootsFile != "" {

@@ -91,14 +91,18 @@ func identityService(cfg config.Config, data string) supervisor.Service {
 func startServices(group *run.Group, all []supervisor.Service, dir string, terminal io.Writer, log *slog.Logger, metrics *obs.Metrics) ([]*run.Child, error) {
 	var out []*run.Child
 	for _, s := range all {
-		uid, err := s.Prepare(dir)
+		separated := datadir.IsSeparated(dir)
+		uid, err := 0, error(nil)
+		if !separated {
+			uid, err = s.Prepare(dir)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("service %s: %w", s.Name, err)
 		}
-		if uid == 0 && os.Geteuid() == 0 {
+		if !separated && uid == 0 && os.Geteuid() == 0 {
 			log.Warn("service runs as root: other users cannot traverse a parent of the data directory, or this process lacks the capabilities to switch users", "process", s.Name, "data", dir)
 		}
-		cfg := run.ChildConfig{Name: s.Name, Args: s.Args, Env: s.Env, User: uid, Ready: supervisor.NewProbe(s).Check, Log: log}
+		cfg := run.ChildConfig{Name: s.Name, Args: s.Args, Env: s.Env, User: uid, Ready: newServiceProbe(s, dir).Check, Log: log}
 		if s.Console {
 			cfg.Out, _ = terminal.(*os.File) // nil if the output is not a file
 		}
@@ -111,7 +115,11 @@ func startServices(group *run.Group, all []supervisor.Service, dir string, termi
 			return 1
 		}, label)
 		metrics.CounterFunc("sotto_service_starts_total", "Process starts of the child service.", func() float64 { return float64(c.State().Starts) }, label)
-		group.Go(s.Name, c.Run)
+		if separated {
+			group.Go(s.Name, c.Watch)
+		} else {
+			group.Go(s.Name, c.Run)
+		}
 		out = append(out, c)
 	}
 	return out, nil

@@ -39,7 +39,7 @@ func (a *appliance) shareServices(ctx context.Context) error {
 	if a.meetings.keys != nil {
 		var sealed func(context.Context) bool
 		if runsKMS(a.cfg.KMS) {
-			sealed = isSealed(supervisor.NewProbe(kmsService(a.cfg, a.dir)))
+			sealed = isSealed(newServiceProbe(kmsService(a.cfg, a.dir), a.dir))
 		}
 		peers.shareChannel(a.group, a.meetings.keys, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), sealed)
 	}

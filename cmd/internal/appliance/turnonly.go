@@ -53,6 +53,7 @@ func RunTURN(ctx context.Context, opts Options, withAdmin bool) (err error) {
 		err = p.announce(lock)
 	}
 	if err == nil {
+		notifyReady(opts.Version, p.log)
 		<-p.group.Context().Done()
 	}
 	return errors.Join(explainLowPort(err), p.stop())

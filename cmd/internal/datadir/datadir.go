@@ -42,7 +42,7 @@ func Recordings(data, configured string) string {
 }
 
 // Recorder returns the data directory of the recording connector that the appliance runs.
-func Recorder(data string) string { return filepath.Join(data, "recorder") }
+func Recorder(data string) string { return filepath.Join(ServicesRoot(data), "recorder") }
 
 // RecorderKey returns the key of the KMS service account in the data directory of a connector.
 func RecorderKey(recorderData string) string { return filepath.Join(recorderData, "service.key") }
@@ -79,11 +79,16 @@ func OfService(data, name string) string {
 }
 
 // KMS returns the data directory of the KMS that the appliance runs.
-func KMS(data string) string { return filepath.Join(data, "kms") }
+func KMS(data string) string { return filepath.Join(ServicesRoot(data), "kms") }
 
 // KMSCertificate returns a world-readable copy of the certificate of that KMS. The identity service
 // gives it to clients, and cannot read the KMS's own directory.
-func KMSCertificate(data string) string { return filepath.Join(data, "kms-certificate.pem") }
+func KMSCertificate(data string) string {
+	if IsSeparated(data) {
+		return filepath.Join(Published(data, "kms"), "certificate.pem")
+	}
+	return filepath.Join(data, "kms-certificate.pem")
+}
 
 // KMSSocket returns the socket for clients in the data directory of a KMS.
 func KMSSocket(kmsData string) string { return filepath.Join(kmsData, "kms.sock") }
@@ -103,7 +108,7 @@ func KMSStore(kmsData, database string) store.Config {
 }
 
 // Identity returns the data directory of the identity service that the appliance runs.
-func Identity(data string) string { return filepath.Join(data, "identity") }
+func Identity(data string) string { return filepath.Join(ServicesRoot(data), "identity") }
 
 // IdentitySockets returns the directory of the sockets that other processes connect to. It is next
 // to the service's data directory, which other users cannot enter.

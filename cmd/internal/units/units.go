@@ -1,0 +1,88 @@
+// Package units runs the appliance's child services as systemd units, so that no long-running
+// process is root and none can read the secrets of another.
+//
+// Root calls [Prepare], which lays out the directories and writes a [Spec] for each service. A
+// service's unit calls [Run] with that file. The appliance calls [Announce] and checks each service
+// through [StatusSocket].
+//
+// Guarantees:
+//   - A service gets the arguments and the environment that it would get as a child process. It
+//     never reads the configuration file.
+//   - The appliance reaches only the sockets that it needs, and none of an operator.
+//   - A service restarts whenever a child would: after an upgrade or a change of cluster membership.
+package units
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+)
+
+// Spec tells a unit how to run its service. It may hold secrets.
+type Spec struct {
+	supervisor.Service
+	// SharedSockets are the sockets in Dirs[0] that the appliance connects to.
+	SharedSockets []string
+	// DataDir is the appliance's data directory.
+	DataDir             string
+	LogFormat, LogLevel string
+}
+
+// StatusSocket returns the socket on which any local user can ask for a service's readiness.
+func StatusSocket(data, name string) string {
+	return filepath.Join(datadir.Published(data, name), "status.sock")
+}
+
+// announcement describes the running appliance to the services.
+type announcement struct {
+	PID  int             `json:"pid"`
+	Role enrollment.Role `json:"role"`
+}
+
+func announcementFile(data string) string {
+	return filepath.Join(datadir.Published(data, "core"), "appliance.json")
+}
+
+// Announce tells the services the appliance's role in its cluster. They restart if the role or the
+// calling process has changed.
+func Announce(data string, role enrollment.Role) error {
+	text, err := json.Marshal(announcement{os.Getpid(), role})
+	if err == nil {
+		err = putPublic(announcementFile(data), text)
+	}
+	if err != nil {
+		return fmt.Errorf("announce the appliance to its services: %w", err)
+	}
+	return nil
+}
+
+// readAnnouncement returns the zero value until an appliance has started.
+func readAnnouncement(data string) (a announcement) {
+	text, err := atomicfile.Read(announcementFile(data), 4<<10)
+	if err != nil || json.Unmarshal(text, &a) != nil {
+		return announcement{}
+	}
+	return a
+}
+
+// putPublic writes a world-readable file, unless it is up to date.
+func putPublic(path string, content []byte) error {
+	if current, err := os.ReadFile(path); err == nil && string(current) == string(content) {
+		return nil
+	}
+	return atomicfile.Put(path, content, 0o644)
+}
+
+func setMode(path string, mode os.FileMode) error {
+	info, err := os.Stat(path)
+	if err != nil || info.Mode().Perm() == mode {
+		return err
+	}
+	return os.Chmod(path, mode)
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"io"
+
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
+	"github.com/sotto-edge/sotto/cmd/internal/units"
+	"github.com/sotto-edge/sotto/internal/obs"
+)
+
+type unitCommand struct {
+	Prepare unitPrepare `cmd:"" help:"As root, give the appliance and each service their own directories, and write each service's settings."`
+	Run     unitRun     `cmd:"" help:"Run one service with the settings that 'sotto unit prepare' wrote."`
+}
+
+type unitPrepare struct {
+	location
+	Output string `default:"/run/sotto" help:"Directory for the services' settings (default: /run/sotto)." placeholder:"DIR"`
+}
+
+// Run prepares the directories and the settings.
+func (c unitPrepare) Run(env environment) error {
+	cfg, dir, err := c.load(env)
+	if err != nil {
+		return err
+	}
+	log, logs := obs.NewLogger(env.err)
+	if err := logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
+		return err
+	}
+	return appliance.PrepareUnits(cfg, dir, c.Output, log)
+}
+
+type unitRun struct {
+	File string `arg:"" help:"Settings of the service, such as /run/sotto/kms.json."`
+}
+
+// Run serves until SIGINT or SIGTERM, or until the appliance is replaced.
+func (c unitRun) Run(env environment) error {
+	code := 0
+	err := units.Run(c.File, env.err, func(args []string, stderr io.Writer) {
+		service := env
+		service.err = stderr
+		code = execute(args, service)
+	})
+	if err == nil && code != 0 {
+		return failed{code}
+	}
+	return err
+}
