@@ -43,10 +43,16 @@ COMPARE_FLAGS   ?=
 # `make cluster`: further flags (`-port 9443 -nodes 5 -restart 1m`).
 CLUSTER_FLAGS ?=
 
+# `make dist`: the architectures, a release's version (`1.2.3`), and the SSH
+# key that signs the checksums (default: a development key in .tools).
+ARCHS       ?= amd64 arm64
+VERSION     ?=
+SIGNING_KEY ?=
+
 # Tests that start the appliance use the binary from `make build`.
 WITH_BINARY = SOTTO_BIN=$(CURDIR)/$(BIN)
 
-.PHONY: help run cluster build check test acceptance deps e2e pages fuzz soak generate bench timing compare \
+.PHONY: help run cluster build dist check test acceptance deps e2e pages fuzz soak generate bench timing compare \
         vet lint gofumpt staticcheck errorlint misspell unit go-test race web generated cross
 
 ## run: build and serve on https://localhost:8443 (needs only Go)
@@ -61,6 +67,10 @@ cluster: build
 ## build: build the static binary bin/sotto
 build:
 	$(GO) build -o $(BIN) ./cmd/sotto
+
+## dist: build packages, tarballs, an OCI image, SBOMs and signed checksums in dist/
+dist:
+	$(GO) run -C deploy/dist . -arch '$(ARCHS)' -version '$(VERSION)' -key '$(abspath $(SIGNING_KEY))'
 
 ## check: build, vet, lint and run the short Go tests (needs only Go)
 check: vet lint unit

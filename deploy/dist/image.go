@@ -1,0 +1,121 @@
+package main
+
+import (
+	"bytes"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// imageUser is the user and group ID of the image. The Helm chart repeats it.
+const imageUser = 65532
+
+// writeImage writes an OCI image layout with one multi-platform image, as a tar archive.
+func (r *release) writeImage(targets []target) error {
+	var index v1.ImageIndex = empty.Index
+	for _, t := range targets {
+		image, err := r.createImage(t)
+		if err != nil {
+			return err
+		}
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{
+			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: t.arch}},
+		})
+	}
+	dir := filepath.Join(r.work, "image")
+	path, err := layout.Write(dir, empty.Index)
+	if err != nil {
+		return err
+	}
+	if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{
+		"org.opencontainers.image.ref.name": r.version, "io.containerd.image.name": "localhost/sotto:" + r.version,
+	})); err != nil {
+		return err
+	}
+	var entries []entry
+	if err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		e := entry{path: name, mode: fs.ModeDir | 0o755}
+		if !d.IsDir() {
+			e.mode = 0o644
+			e.content, err = os.ReadFile(filepath.Join(dir, name))
+		}
+		entries = append(entries, e)
+		return err
+	}); err != nil {
+		return err
+	}
+	archive, err := r.createTar("", entries)
+	if err != nil {
+		return err
+	}
+	return r.writeArtifact("oci.tar", archive)
+}
+
+func (r *release) createImage(t target) (v1.Image, error) {
+	var entries []entry
+	for _, dir := range []string{"etc", "etc/ssl", "etc/ssl/certs", "usr", "usr/bin", "usr/share", "var", "var/lib"} {
+		entries = append(entries, entry{path: dir, mode: fs.ModeDir | 0o755})
+	}
+	archive, err := r.createTar("", append(entries,
+		entry{path: "tmp", mode: fs.ModeDir | fs.ModeSticky | 0o777},
+		entry{path: "var/lib/sotto", mode: fs.ModeDir | 0o700, owner: imageUser},
+		entry{path: "usr/bin/sotto", mode: 0o755, content: t.binary},
+		newFile("usr/share/THIRD-PARTY-LICENSES", t.licenses),
+		newFile("etc/passwd", fmt.Appendf(nil, "root:x:0:0::/:\nsotto:x:%d:%[1]d::/var/lib/sotto:\n", imageUser)),
+		newFile("etc/group", fmt.Appendf(nil, "root:x:0:\nsotto:x:%d:\n", imageUser)),
+		newFile("etc/ssl/certs/ca-certificates.crt", encodeRoots()),
+	))
+	if err != nil {
+		return nil, err
+	}
+	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil },
+		tarball.WithMediaType(types.OCILayer), tarball.WithCompressionLevel(6), tarball.WithCompressedCaching)
+	if err != nil {
+		return nil, err
+	}
+	base := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
+	image, err := mutate.ConfigFile(base, &v1.ConfigFile{
+		OS: "linux", Architecture: t.arch, Created: v1.Time{Time: r.time}, RootFS: v1.RootFS{Type: "layers"},
+		Config: v1.Config{
+			User: fmt.Sprintf("%d:%[1]d", imageUser), Entrypoint: []string{"/usr/bin/sotto"}, Cmd: []string{"serve"},
+			Env:          []string{"PATH=/usr/bin", "XDG_STATE_HOME=/var/lib"}, // the data directory is /var/lib/sotto
+			Volumes:      map[string]struct{}{"/var/lib/sotto": {}},
+			ExposedPorts: map[string]struct{}{"8443/tcp": {}, "8443/udp": {}},
+			Labels: map[string]string{
+				"org.opencontainers.image.title": "Sotto", "org.opencontainers.image.source": homepage,
+				"org.opencontainers.image.version": r.version, "org.opencontainers.image.revision": r.commit,
+				"org.opencontainers.image.created": r.time.Format(time.RFC3339), "org.opencontainers.image.licenses": "Apache-2.0",
+			},
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: r.time}, CreatedBy: "make dist"}})
+}
+
+// encodeRoots returns Mozilla's root certificates as go.mod pins them, so that the image trusts no
+// private CA of the build machine. PEM cannot express constraints, so constrained roots are left out.
+func encodeRoots() (text []byte) {
+	for root := range bundle.Roots() {
+		if root.Constraint == nil {
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
+		}
+	}
+	return text
+}

@@ -1,0 +1,217 @@
+// Command dist builds the files of a release: Debian packages, tarballs, an OCI image, SBOMs and
+// signed checksums. It is a module of its own, so that its dependencies are not the appliance's.
+//
+// The same commit and Go toolchain give the same bytes. All timestamps are the commit's, or
+// SOURCE_DATE_EPOCH.
+package main
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const homepage = "https://github.com/sotto-edge/sotto"
+
+// release describes what is being built.
+type release struct {
+	root, out, work string // the checkout, the output and a temporary directory
+	version, commit string
+	snapshot        bool // no version was given
+	time            time.Time
+}
+
+func main() {
+	var r release
+	flag.StringVar(&r.root, "root", "../..", "the checkout")
+	flag.StringVar(&r.out, "out", "../../dist", "output directory; the files of an earlier release in it are removed")
+	flag.StringVar(&r.version, "version", "", "semantic version (default: the development version of the source)")
+	archs := flag.String("arch", "amd64 arm64", "architectures, separated by spaces or commas")
+	key := flag.String("key", "", "SSH key that signs the checksums (default: a development key, .tools/release-key)")
+	flag.Parse()
+	if err := r.build(strings.Fields(strings.ReplaceAll(*archs, ",", " ")), *key); err != nil {
+		fmt.Fprintln(os.Stderr, "dist:", err)
+		os.Exit(1)
+	}
+}
+
+var semanticVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)
+
+func (r *release) build(archs []string, key string) (err error) {
+	if r.snapshot = r.version == ""; !r.snapshot && !semanticVersion.MatchString(r.version) {
+		return fmt.Errorf("version %q: want one such as 1.2.3 or 1.2.3-rc.1", r.version)
+	}
+	if len(archs) == 0 {
+		return errors.New("no architecture was given")
+	}
+	for _, arch := range archs {
+		if arch != "amd64" && arch != "arm64" {
+			return fmt.Errorf("architecture %q: want amd64 or arm64", arch)
+		}
+	}
+	if r.root, err = filepath.Abs(r.root); err != nil {
+		return err
+	}
+	if err := r.readCommit(); err != nil {
+		return err
+	}
+	if r.work, err = os.MkdirTemp("", "sotto-dist-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(r.work)
+	generated, err := r.generateDocuments()
+	if err != nil {
+		return err
+	}
+	if err := r.clearOutput(); err != nil {
+		return err
+	}
+	var targets []target
+	for _, arch := range archs {
+		t, err := r.buildTarget(arch, generated)
+		if err != nil {
+			return fmt.Errorf("%s: %w", arch, err)
+		}
+		targets = append(targets, t)
+	}
+	if err := r.writeImage(targets); err != nil {
+		return fmt.Errorf("image: %w", err)
+	}
+	return r.writeSignedChecksums(key)
+}
+
+// target is the binary of one architecture.
+type target struct {
+	arch             string
+	binary, licenses []byte
+}
+
+// buildTarget writes the SBOM, the package and the tarball of an architecture.
+func (r *release) buildTarget(arch string, generated map[string][]byte) (t target, err error) {
+	path, err := r.compile("linux", arch)
+	if err != nil {
+		return t, err
+	}
+	t.arch = arch
+	if t.binary, err = os.ReadFile(path); err != nil {
+		return t, err
+	}
+	dependencies, err := r.listDependencies(path)
+	if err != nil {
+		return t, err
+	}
+	if t.licenses, err = r.collectLicenses(dependencies); err != nil {
+		return t, err
+	}
+	return t, errors.Join(r.writeSBOM(t, dependencies), r.writeDeb(t, generated), r.writeTarball(t, generated))
+}
+
+func (r *release) readCommit() error {
+	head, err := r.run(nil, "git", "log", "-1", "--format=%H %ct")
+	if err != nil {
+		return err
+	}
+	changes, err := r.run(nil, "git", "status", "--porcelain")
+	if err != nil {
+		return err
+	}
+	hash, seconds, _ := strings.Cut(strings.TrimSpace(head), " ")
+	if r.commit = hash[:12]; changes != "" {
+		r.commit += "+"
+	}
+	unix, err := strconv.ParseInt(cmp.Or(os.Getenv("SOURCE_DATE_EPOCH"), seconds), 10, 64)
+	if err != nil {
+		return fmt.Errorf("SOURCE_DATE_EPOCH: %w", err)
+	}
+	r.time = time.Unix(unix, 0).UTC()
+	return nil
+}
+
+// compile returns the path of the binary for a platform, and builds it at the first call.
+func (r *release) compile(system, arch string) (string, error) {
+	path := filepath.Join(r.work, "sotto-"+system+"-"+arch)
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	ldflags := "-s -w -X main.commit=" + r.commit
+	if !r.snapshot {
+		ldflags += " -X main.version=" + r.version
+	}
+	_, err := r.run([]string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch, "GOAMD64=v1", "GOARM64=v8.0"},
+		goCommand(), "build", "-trimpath", "-buildvcs=false", "-ldflags="+ldflags, "-o", path, "./cmd/sotto")
+	return path, err
+}
+
+// generateDocuments asks a native binary for the version, the man page and the completion scripts.
+// The keys are "man" and the names of the shells.
+func (r *release) generateDocuments() (map[string][]byte, error) {
+	binary, err := r.compile(runtime.GOOS, runtime.GOARCH)
+	if err != nil {
+		return nil, err
+	}
+	line, err := r.run(nil, binary, "version")
+	if err != nil {
+		return nil, err
+	}
+	r.version = strings.Fields(line)[1]
+	generated := map[string][]byte{}
+	for _, args := range [][]string{{"man"}, {"completion", "bash"}, {"completion", "zsh"}, {"completion", "fish"}} {
+		text, err := r.run(nil, binary, args...)
+		if err != nil {
+			return nil, err
+		}
+		generated[args[len(args)-1]] = []byte(text)
+	}
+	return generated, nil
+}
+
+func (r *release) clearOutput() error {
+	if err := os.MkdirAll(r.out, 0o755); err != nil {
+		return err
+	}
+	names, err := r.listArtifacts()
+	for _, name := range append(names, checksumsFile, checksumsFile+".sig", signersFile) {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(r.out, name)))
+	}
+	return err
+}
+
+// listArtifacts returns the sorted names of the files that the checksums cover.
+func (r *release) listArtifacts() (names []string, err error) {
+	entries, err := os.ReadDir(r.out)
+	for _, entry := range entries {
+		if entry.Type().IsRegular() && strings.HasPrefix(entry.Name(), "sotto_") {
+			names = append(names, entry.Name())
+		}
+	}
+	return names, err
+}
+
+// writeArtifact writes sotto_VERSION_suffix.
+func (r *release) writeArtifact(suffix string, content []byte) error {
+	path := filepath.Join(r.out, "sotto_"+r.version+"_"+suffix)
+	fmt.Println(path)
+	return os.WriteFile(path, content, 0o644)
+}
+
+// run returns the standard output of a command that runs in the checkout.
+func (r *release) run(env []string, name string, args ...string) (string, error) {
+	cmd := exec.Command(name, args...)
+	cmd.Dir, cmd.Env, cmd.Stderr = r.root, append(os.Environ(), env...), os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", name, args[0], err)
+	}
+	return string(out), nil
+}
+
+func goCommand() string { return cmp.Or(os.Getenv("GO"), "go") }

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"debug/buildinfo"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	cdx "github.com/CycloneDX/cyclonedx-go"
+)
+
+// dependency is a library in the binary.
+type dependency struct {
+	ecosystem     string // the type of its package URL: golang or npm
+	name, version string
+	license       string // SPDX expression, if the package declares one
+}
+
+// listDependencies returns the Go modules that are linked into a binary, and the npm packages of the
+// web client that it embeds.
+func (r *release) listDependencies(binary string) ([]dependency, error) {
+	info, err := buildinfo.ReadFile(binary)
+	if err != nil {
+		return nil, err
+	}
+	all := []dependency{{"golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go"), "BSD-3-Clause"}}
+	for _, module := range info.Deps {
+		all = append(all, dependency{ecosystem: "golang", name: module.Path, version: module.Version})
+	}
+	text, err := os.ReadFile(filepath.Join(r.root, "web", "package-lock.json"))
+	if err != nil {
+		return nil, err
+	}
+	var lock struct {
+		Packages map[string]struct {
+			Version, License string
+			Dev              bool
+		}
+	}
+	if err := json.Unmarshal(text, &lock); err != nil {
+		return nil, fmt.Errorf("web/package-lock.json: %w", err)
+	}
+	for _, path := range slices.Sorted(maps.Keys(lock.Packages)) {
+		const dir = "node_modules/"
+		if p, i := lock.Packages[path], strings.LastIndex(path, dir); i >= 0 && !p.Dev {
+			if d := (dependency{"npm", path[i+len(dir):], p.Version, p.License}); !slices.Contains(all, d) {
+				all = append(all, d)
+			}
+		}
+	}
+	return all, nil
+}
+
+// writeSBOM writes a CycloneDX document.
+func (r *release) writeSBOM(t target, dependencies []dependency) error {
+	var components []cdx.Component
+	var references []string
+	for _, d := range dependencies {
+		escape := strings.NewReplacer("@", "%40", "+", "%2B").Replace
+		purl := "pkg:" + d.ecosystem + "/" + escape(d.name) + "@" + escape(d.version)
+		c := cdx.Component{BOMRef: purl, PackageURL: purl, Type: cdx.ComponentTypeLibrary, Name: d.name, Version: d.version}
+		if d.license != "" {
+			c.Licenses = &cdx.Licenses{{Expression: d.license}}
+		}
+		components, references = append(components, c), append(references, purl)
+	}
+	bom := cdx.NewBOM()
+	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &cdx.Component{
+		BOMRef: "sotto", Type: cdx.ComponentTypeApplication, Name: "sotto", Version: r.version,
+		Licenses:   &cdx.Licenses{{Expression: "Apache-2.0"}},
+		Hashes:     &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(t.binary))}},
+		Properties: &[]cdx.Property{{Name: "sotto:revision", Value: r.commit}, {Name: "sotto:platform", Value: "linux/" + t.arch}},
+	}}
+	bom.Components, bom.Dependencies = &components, &[]cdx.Dependency{{Ref: "sotto", Dependencies: &references}}
+	var document bytes.Buffer
+	if err := cdx.NewBOMEncoder(&document, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_5); err != nil {
+		return err
+	}
+	return r.writeArtifact(t.arch+".cdx.json", document.Bytes())
+}
+
+var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
+
+// collectLicenses returns the license texts of the Go modules. An npm package is listed with the name
+// of its license, because a release is built without installing it.
+func (r *release) collectLicenses(dependencies []dependency) ([]byte, error) {
+	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
+	for _, d := range dependencies {
+		if d.ecosystem == "golang" && d.name != "stdlib" {
+			args = append(args, d.name)
+		}
+	}
+	list, err := r.run(nil, goCommand(), args...)
+	if err != nil {
+		return nil, err
+	}
+	goroot, err := r.run(nil, goCommand(), "env", "GOROOT")
+	if err != nil {
+		return nil, err
+	}
+	dirs := map[string]string{}
+	for line := range strings.Lines(list + "stdlib " + goroot) {
+		name, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
+		dirs[name] = dir
+	}
+	var text bytes.Buffer
+	for _, d := range dependencies {
+		fmt.Fprintf(&text, "==== %s\n\n", strings.TrimSpace(d.name+" "+d.version+" "+d.license))
+		if d.ecosystem != "golang" {
+			continue
+		}
+		entries, err := os.ReadDir(dirs[d.name])
+		if err != nil {
+			return nil, fmt.Errorf("license of %s: %w", d.name, err)
+		}
+		for _, e := range entries {
+			if !e.IsDir() && licenseFile.MatchString(e.Name()) {
+				content, err := os.ReadFile(filepath.Join(dirs[d.name], e.Name()))
+				if err != nil {
+					return nil, err
+				}
+				fmt.Fprintf(&text, "%s\n", content)
+			}
+		}
+	}
+	return text.Bytes(), nil
+}
