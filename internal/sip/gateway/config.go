@@ -6,11 +6,20 @@ import (
 	"log/slog"
 	"net/netip"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/sip/fraud"
+	"github.com/sotto-edge/sotto/internal/sip/phonelink"
+	"github.com/sotto-edge/sotto/internal/sip/store"
 )
 
 // Config configures a Gateway.
 type Config struct {
-	// Name identifies this gateway in CDRs and to the appliance.
+	// Store, Guard and Link are required. The caller runs them, and stops them after Run has returned.
+	Store *store.Store
+	Guard *fraud.Guard
+	Link  *phonelink.Link
+
+	// Name identifies this gateway in CDRs.
 	Name string
 	// Network says where the gateway listens.
 	Network Network
@@ -19,6 +28,9 @@ type Config struct {
 	// DirectDial lets a caller that is neither a trunk nor an account join with a valid meeting code
 	// as the user part of the Request-URI.
 	DirectDial bool
+	// SIPHost is shown in invitations if DirectDial is set; see phonelink.DialIn. The default is the
+	// appliance's host name with the port of the listener.
+	SIPHost string
 	// Codecs lists the accepted codecs in order of preference: "PCMU", "PCMA", "G722", "opus".
 	// The default is all of them.
 	Codecs []string
@@ -39,13 +51,22 @@ type Network struct {
 	// Listen is the "host:port" for SIP over UDP and TCP, and ListenTLS that for TLS. An empty
 	// string disables the listener, and port 0 selects a free port.
 	Listen, ListenTLS string
-	// PublicAddress is advertised in Contact, Via and SDP. If it is not valid, the gateway
-	// advertises the local address that faces each peer.
+	// PublicAddress, if valid, replaces the local address in Contact, Via and SDP. A globally
+	// routable one is not advertised to peers in private networks.
 	PublicAddress netip.Addr
-	// MinRTPPort and MaxRTPPort bound the media ports. If both are 0, the system picks the ports.
+	// MinRTPPort and MaxRTPPort bound the media ports. The default is 20000 to 29999.
 	MinRTPPort, MaxRTPPort uint16
 	// Certificate supplies the certificate of the TLS listener.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// RootCAs verifies the certificates of trunks. If nil, the system roots are used.
+	// RootCAs verifies trunks that have no CA of their own. If nil, the system roots are used.
 	RootCAs *x509.CertPool
+}
+
+// publicAddressFor returns the address to advertise to a peer, or the zero value for the local one.
+func (n Network) publicAddressFor(peer netip.Addr) netip.Addr {
+	public, peer := n.PublicAddress.Unmap(), peer.Unmap()
+	if public.Is4() != peer.Is4() || peer.IsLoopback() || peer.IsPrivate() && !public.IsPrivate() {
+		return netip.Addr{}
+	}
+	return public
 }

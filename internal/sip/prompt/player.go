@@ -1,6 +1,7 @@
 package prompt
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -21,8 +22,13 @@ type Player struct {
 	idle     chan struct{}
 
 	mu       sync.Mutex
-	queue    [][]int16
+	queue    []queued
 	position int // in queue[0]; negative during the pause before it
+}
+
+type queued struct {
+	name    Name
+	samples []int16
 }
 
 // NewPlayer returns a player of prompts in a language, at a sample rate in Hz.
@@ -38,7 +44,7 @@ func (p *Player) Play(names ...Name) {
 		if len(p.queue) == 0 {
 			p.rewind()
 		}
-		p.queue = append(p.queue, samples)
+		p.queue = append(p.queue, queued{name, samples})
 		if len(p.queue) > maxQueued {
 			p.advance()
 		}
@@ -55,6 +61,18 @@ func (p *Player) Stop() {
 	p.clearIdle()
 }
 
+// Interrupt is Stop, except that it keeps notices about recording, which a caller must not miss.
+func (p *Player) Interrupt() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isOptional := func(q queued) bool { return q.name != RecordingStarted && q.name != RecordingStopped }
+	if len(p.queue) > 0 && isOptional(p.queue[0]) {
+		p.rewind()
+	}
+	p.queue = slices.DeleteFunc(p.queue, isOptional)
+	p.clearIdle()
+}
+
 // Idle returns a channel that signals once when the last queued prompt has been played.
 func (p *Player) Idle() <-chan struct{} { return p.idle }
 
@@ -66,7 +84,7 @@ func (p *Player) Mix(frame []int16) {
 	if len(p.queue) == 0 {
 		return
 	}
-	samples := p.queue[0]
+	samples := p.queue[0].samples
 	for i := range frame {
 		if at := p.position + i; at >= 0 && at < len(samples) {
 			frame[i] = int16(max(-32768, min(32767, int32(frame[i])/4+int32(samples[at]))))

@@ -30,7 +30,6 @@ const (
 	Joined           Name = "joined"
 	Locked           Name = "locked"
 	Full             Name = "full"
-	NotStarted       Name = "not-started"
 	Ended            Name = "ended"
 	Removed          Name = "removed"
 	ZeroTrust        Name = "zero-trust"
@@ -39,7 +38,6 @@ const (
 	Muted            Name = "muted"
 	Unmuted          Name = "unmuted"
 	MutedByHost      Name = "muted-by-host"
-	NotAllowed       Name = "not-allowed"
 	HandRaised       Name = "hand-raised"
 	HandLowered      Name = "hand-lowered"
 	RecordingStarted Name = "recording-started"
@@ -49,8 +47,8 @@ const (
 // Names lists all prompts.
 var Names = []Name{
 	EnterCode, InvalidCode, TooManyAttempts, Goodbye, WaitingRoom, NotAdmitted, Joined, Locked, Full,
-	NotStarted, Ended, Removed, ZeroTrust, NoPhones, Unavailable, Muted, Unmuted, MutedByHost,
-	NotAllowed, HandRaised, HandLowered, RecordingStarted, RecordingStopped,
+	Ended, Removed, ZeroTrust, NoPhones, Unavailable, Muted, Unmuted, MutedByHost,
+	HandRaised, HandLowered, RecordingStarted, RecordingStopped,
 }
 
 // Languages lists the languages of the prompts. The first is the default.

@@ -1,0 +1,118 @@
+package gateway
+
+import (
+	"maps"
+	"sync"
+	"time"
+)
+
+// budget is a token bucket's size and refill interval.
+type budget struct {
+	burst    int
+	interval time.Duration
+}
+
+// A bucket is kept as the time at which it will be full again. It can be overdrawn, so that
+// concurrent lookups cannot raise the average rate.
+func (b budget) isSpent(fullAt, now time.Time) bool {
+	return fullAt.Sub(now) > time.Duration(b.burst-1)*b.interval
+}
+
+func (b budget) spend(fullAt, now time.Time) time.Time {
+	if fullAt.Before(now) {
+		fullAt = now
+	}
+	return fullAt.Add(b.interval)
+}
+
+var (
+	callerBudget = budget{burst: 9, interval: 5 * time.Minute}
+	groupBudget  = budget{burst: 300, interval: time.Second}
+	logBudget    = budget{burst: 50, interval: time.Second}
+)
+
+const (
+	maxTrackedCallers = 100000
+	maxTrackedCodes   = 4096
+)
+
+// guesser identifies the origin of a meeting code.
+type guesser struct {
+	// group is a trunk, or stands for all accounts or all unauthenticated sources.
+	group string
+	// caller is a number, an account or a source prefix. Withheld numbers share the empty string.
+	caller string
+}
+
+// guessLimiter limits wrong meeting codes per caller and per group.
+//
+// Caller IDs can be forged, so a group has a budget too. Spending it must not lock out the group's
+// other callers: they get one attempt each until it has recovered.
+type guessLimiter struct {
+	mu       sync.Mutex
+	callers  map[guesser]time.Time
+	groups   map[string]time.Time
+	codes    map[guesser]struct{} // by group, with the wrong code in place of the caller
+	prunedAt time.Time
+}
+
+func newGuessLimiter() *guessLimiter {
+	return &guessLimiter{callers: map[guesser]time.Time{}, groups: map[string]time.Time{}, codes: map[guesser]struct{}{}}
+}
+
+// allow reports whether the guesser may try a code.
+func (l *guessLimiter) allow(g guesser, now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	fullAt := l.callers[g]
+	if groupBudget.isSpent(l.groups[g.group], now) {
+		return !fullAt.After(now)
+	}
+	// All callers who withhold their number would otherwise suffer for one of them.
+	return g.caller == "" || !callerBudget.isSpent(fullAt, now)
+}
+
+// charge counts a wrong code. A repeated one is free: it gains a guesser nothing, and comes from
+// an expired invitation or a dial-in number that looks like a code.
+func (l *guessLimiter) charge(g guesser, code string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, repeated := l.codes[guesser{g.group, code}]; repeated {
+		return
+	}
+	if len(l.codes) >= maxTrackedCodes {
+		clear(l.codes)
+	}
+	l.codes[guesser{g.group, code}] = struct{}{}
+	if now.Sub(l.prunedAt) > time.Minute {
+		l.prunedAt = now
+		maps.DeleteFunc(l.callers, func(_ guesser, fullAt time.Time) bool { return fullAt.Before(now) })
+	}
+	if fullAt, tracked := l.callers[g]; !callerBudget.isSpent(fullAt, now.Add(time.Hour)) && (tracked || len(l.callers) < maxTrackedCallers) {
+		l.callers[g] = callerBudget.spend(fullAt, now)
+	}
+	// A group is overdrawn by at most a minute, so that it recovers soon after an attack.
+	if fullAt := l.groups[g.group]; !groupBudget.isSpent(fullAt, now.Add(time.Minute)) {
+		l.groups[g.group] = groupBudget.spend(fullAt, now)
+	}
+}
+
+// logLimiter bounds the log lines that unauthenticated sources can cause.
+type logLimiter struct {
+	mu         sync.Mutex
+	fullAt     time.Time
+	suppressed int
+}
+
+// allow reports whether a line may be written, and how many were suppressed since the last one.
+func (l *logLimiter) allow(now time.Time) (suppressed int, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if logBudget.isSpent(l.fullAt, now) {
+		l.suppressed++
+		return 0, false
+	}
+	l.fullAt = logBudget.spend(l.fullAt, now)
+	suppressed, l.suppressed = l.suppressed, 0
+	return suppressed, true
+}
