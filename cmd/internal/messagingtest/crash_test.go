@@ -25,7 +25,7 @@ func TestKillsDuringSends(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, engine storetest.Engine) {
 		toml := "[messaging]\nwrites_per_second = 10000\n"
 		if engine != storetest.SQLite {
-			toml += fmt.Sprintf("[store]\ndatabase = %q\n", engine.Fresh(t))
+			toml += fmt.Sprintf("[store]\ndatabase = %q\n", newPostgresURL(t))
 		}
 		lab := startLab(t, toml)
 		ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)

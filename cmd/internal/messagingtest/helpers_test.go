@@ -6,6 +6,7 @@ package messagingtest
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +50,11 @@ func startLab(t *testing.T, toml string) *messaginglab.Lab {
 		check(t, lab.Close())
 	})
 	return lab
+}
+
+// newPostgresURL creates a database and returns the value of store.database for it.
+func newPostgresURL(t *testing.T) string {
+	return "postgres:///?" + strings.Join(strings.Fields(storetest.Postgres.Fresh(t)), "&")
 }
 
 func watch(t *testing.T, c *messaging.Client, since messaging.Cursor) *messaging.Watcher {
