@@ -162,18 +162,18 @@ var h = {
 	active: !1,
 	since: 0,
 	by: ""
-}, ee = {
+}, _ = {
 	lobby: !1,
 	locked: !1
-}, te = {
+}, ee = {
 	rooms: [],
 	endsAt: 0
-}, ne = {
+}, te = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
 };
-function re(e, t, n = ne) {
+function ne(e, t, n = te) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -204,7 +204,7 @@ function re(e, t, n = ne) {
 		recording: g,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: ee,
+		door: _,
 		knocks: [],
 		own: {
 			microphone: h,
@@ -215,7 +215,7 @@ function re(e, t, n = ne) {
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
-		breakouts: te,
+		breakouts: ee,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -237,15 +237,15 @@ function re(e, t, n = ne) {
 		language: t
 	};
 }
-function ie(e, t) {
+function re(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...re(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...re(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			when: t.when ?? null,
@@ -264,7 +264,7 @@ function ie(e, t) {
 			code: t.code
 		};
 		case "account": return {
-			...re(e.name, e.language),
+			...ne(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -301,7 +301,7 @@ function ie(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...re(e.name, e.language, e.look),
+			...ne(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -331,8 +331,8 @@ function ie(e, t) {
 				}
 			}
 		};
-		case "joined": return ae(e, t.reply);
-		case "event": return oe(e, t.event);
+		case "joined": return ie(e, t.reply);
+		case "event": return ae(e, t.event);
 		case "encryption": {
 			let n = p(e.encryption, t.update);
 			return n === e.encryption ? e : {
@@ -393,7 +393,7 @@ function ie(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: ce(e.chat, t.lines)
+			chat: se(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -437,7 +437,7 @@ function ie(e, t) {
 		};
 	}
 }
-function ae(e, t) {
+function ie(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -471,9 +471,9 @@ function ae(e, t) {
 		recording: t.recording ?? g,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? ee,
+		door: t.door ?? _,
 		knocks: t.knocks ?? [],
-		breakouts: t.breakouts ?? te,
+		breakouts: t.breakouts ?? ee,
 		breakout: "",
 		reactions: [],
 		captions: [],
@@ -486,9 +486,9 @@ function ae(e, t) {
 		}
 	};
 }
-function oe(e, t) {
+function ae(e, t) {
 	switch (t.type) {
-		case "joined": return ue({
+		case "joined": return le({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.participant, !0);
@@ -497,7 +497,7 @@ function oe(e, t) {
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		};
 		case "left": return {
-			...ue(e, e.people.find((e) => e.id === t.participant), !1),
+			...le(e, e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -508,20 +508,20 @@ function oe(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return de(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
+		case "trackAdded": return ue(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
 		case "trackRemoved": return {
-			...de(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...ue(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return de(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return de(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -560,7 +560,7 @@ function oe(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = ce(e.chat, [r]);
+			let { type: n, ...r } = t, i = se(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -583,7 +583,7 @@ function oe(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? se(e) : e,
+				...e.editing === t.id ? oe(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -604,7 +604,7 @@ function oe(e, t) {
 			breakouts: t.breakouts
 		};
 		case "moved": return {
-			...se(e),
+			...oe(e),
 			breakout: t.room,
 			people: t.roster,
 			speaker: "",
@@ -633,19 +633,19 @@ function oe(e, t) {
 		default: return e;
 	}
 }
-function se(e) {
+function oe(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function ce(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => le(e.id) - le(t.id)).slice(-500);
+function se(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ce(e.id) - ce(t.id)).slice(-500);
 }
-var le = (e) => Number(e.slice(1));
-function ue(e, t, n) {
-	if (!t || !fe(t)) return e;
+var ce = (e) => Number(e.slice(1));
+function le(e, t, n) {
+	if (!t || !de(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -657,7 +657,7 @@ function ue(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function de(e, t, n) {
+function ue(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -666,18 +666,18 @@ function de(e, t, n) {
 		} : e)
 	};
 }
-var fe = (e) => !e.broadcast && !e.connector;
-function pe(e) {
-	return e.people.filter(fe);
+var de = (e) => !e.broadcast && !e.connector;
+function fe(e) {
+	return e.people.filter(de);
 }
-function me(e) {
+function pe(e) {
 	return e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id));
 }
-function he(e, ...t) {
+function me(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function ge(e) {
+function he(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
 	for (let i of e.people.filter((e) => !e.broadcast)) {
 		let a = i.id === e.me, o = (e) => i.tracks.find((t) => t.source === e), s = o("camera"), c = o("screen"), l = o("microphone"), u = {
@@ -700,7 +700,7 @@ function ge(e) {
 			spoke: !1,
 			pinned: e.pinned === `${i.id}/screen`,
 			spotlight: !1,
-			quality: he(e, c)
+			quality: me(e, c)
 		});
 		let p = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, m = a ? !e.own.microphone.on : l?.muted ?? !0, h = {
 			...u,
@@ -713,38 +713,38 @@ function ge(e) {
 			spoke: e.spoke === i.id,
 			pinned: !a && e.pinned === i.id,
 			spotlight: i.spotlight ?? !1,
-			quality: he(e, l, s)
+			quality: me(e, l, s)
 		};
 		a ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/settings.ts
-var _e = "sotto.";
-function ve(e) {
+var ge = "sotto.";
+function _e(e) {
 	try {
-		return localStorage.getItem(_e + e);
+		return localStorage.getItem(ge + e);
 	} catch {
 		return null;
 	}
 }
-function ye(e, t) {
+function ve(e, t) {
 	try {
-		t === "" ? localStorage.removeItem(_e + e) : localStorage.setItem(_e + e, t);
+		t === "" ? localStorage.removeItem(ge + e) : localStorage.setItem(ge + e, t);
 	} catch {}
 }
-function be(e) {
-	return ve(e) ?? "";
+function ye(e) {
+	return _e(e) ?? "";
 }
-function xe(e, t) {
-	ye(e, t);
+function be(e, t) {
+	ve(e, t);
 }
 // src/audio.ts
-var Se = [
+var xe = [
 	523.25,
 	659.25,
 	783.99
-], Ce = 1400, we = class {
+], Se = 1400, Ce = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	blocked;
@@ -770,14 +770,14 @@ var Se = [
 	route(e = !0) {
 		for (let t of this.sinks.values()) this.choose(t, e);
 	}
-	async chime(e = Se) {
+	async chime(e = xe) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = t.currentTime + .05;
 		e.forEach((e, i) => {
 			let a = t.createOscillator(), o = t.createGain(), s = r + i * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
 		});
 		let i = document.createElement("audio");
-		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Ce)), i.srcObject = null, await t.close();
+		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Se)), i.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
@@ -789,27 +789,27 @@ var Se = [
 		});
 	}
 	choose(e, t = !0) {
-		let n = t ? be("speaker") : "";
+		let n = t ? ye("speaker") : "";
 		"setSinkId" in e && (n || e.sinkId) && e.setSinkId(n).catch(() => void 0);
 	}
 };
 // src/entry.ts
-function Te(e) {
+function we(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/trace.ts
-var Ee = 400, De = [];
-function _(e, t) {
-	De.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), De.length > Ee && De.splice(0, De.length - Ee);
+var Te = 400, Ee = [];
+function v(e, t) {
+	Ee.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ee.length > Te && Ee.splice(0, Ee.length - Te);
 }
 // src/media.ts
-var Oe = class extends Error {
+var De = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, ke = class {
+}, Oe = class {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
@@ -825,7 +825,7 @@ var Oe = class extends Error {
 		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
 	}
 	async open(e) {
-		let t = this.begin(e), n = be(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
+		let t = this.begin(e), n = ye(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
 			...r,
 			echoCancellation: !0,
 			noiseSuppression: !0,
@@ -835,24 +835,24 @@ var Oe = class extends Error {
 			width: { ideal: 1280 },
 			height: { ideal: 720 },
 			frameRate: { ideal: 30 }
-		} }, a = (await Me(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
-		if (!a) throw new Oe("missing", e);
-		e === "camera" && await Pe(a);
-		let o = e === "camera" && je() ? await this.blur(a, t) : {
+		} }, a = (await je(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
+		if (!a) throw new De("missing", e);
+		e === "camera" && await Ne(a);
+		let o = e === "camera" && Ae() ? await this.blur(a, t) : {
 			track: a,
 			device: a
 		};
 		e === "camera" && (o.track.contentHint = "motion"), this.keep(e, o, t);
 	}
 	async openScreen() {
-		let e = this.begin("screen"), t = await Me(() => navigator.mediaDevices.getDisplayMedia({
+		let e = this.begin("screen"), t = await je(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
 			} },
 			audio: { restrictOwnAudio: !0 }
 		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new Oe("missing", "screen");
+		if (!n) throw new De("missing", "screen");
 		n.contentHint = "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -863,7 +863,7 @@ var Oe = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && Ae(t);
+		this.opened.delete(e), t && ke(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -878,10 +878,10 @@ var Oe = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return Ae(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return ke(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		_("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		v("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.ended(e));
 		};
 	}
@@ -900,26 +900,26 @@ var Oe = class extends Error {
 		try {
 			return await Promise.race([r, i]);
 		} catch (t) {
-			throw e.stop(), new Oe("blur", t);
+			throw e.stop(), new De("blur", t);
 		}
 	}
 };
-function Ae({ track: e, device: t, stop: n }) {
+function ke({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function je() {
-	return be("blur") === "on";
+function Ae() {
+	return ye("blur") === "on";
 }
-async function Me(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new Oe("insecure", "no secure context");
+async function je(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new De("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e instanceof DOMException ? e.name : "";
-		throw _("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Oe("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Oe("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Oe("missing", e) : new Oe("busy", e);
+		throw v("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new De("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new De("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new De("missing", e) : new De("busy", e);
 	}
 }
-async function Ne() {
+async function Me() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -935,7 +935,7 @@ async function Ne() {
 	});
 	return e;
 }
-async function Pe(e) {
+async function Ne(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -945,10 +945,10 @@ async function Pe(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => _("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => v("camera stays cropped", String(e)));
 }
 // src/publishing.ts
-var Fe = class {
+var Pe = class {
 	store;
 	media;
 	failed;
@@ -1047,7 +1047,7 @@ var Fe = class {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => _("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => v("unpublish", a(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -1083,7 +1083,7 @@ var Fe = class {
 		try {
 			return await (e === "screen" ? this.media.openScreen() : this.media.open(e)), this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof Oe ? t.problem : "busy";
+			let n = t instanceof De ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -1106,50 +1106,50 @@ var Fe = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => v(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Ie = new TextEncoder();
-function v(e) {
-	return Ie.encode(e);
+}, Fe = new TextEncoder();
+function y(e) {
+	return Fe.encode(e);
 }
-function y(...e) {
+function b(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function b(e, t) {
+function x(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Le(e) {
-	return y(b(e.length, 2), e);
+function Ie(e) {
+	return b(x(e.length, 2), e);
 }
-function Re(e, t) {
+function S(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function ze(e) {
+function Le(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function x(e) {
+function Re(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw S();
+		throw C();
 	}
 }
-function Be(e) {
+function ze(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function Ve(e) {
+async function Be(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var S = () => new i("sealed", "malformed message"), He = class {
+var C = () => new i("sealed", "malformed message"), Ve = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1159,31 +1159,31 @@ var S = () => new i("sealed", "malformed message"), He = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw S();
+		if (e > this.left) throw C();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw S();
+		if (!Number.isSafeInteger(t)) throw C();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw S();
+		if (this.left > 0) throw C();
 	}
-}, Ue = v("sotto1"), We = {
+}, He = y("sotto1"), Ue = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Ge = 4096, Ke = 64;
-function qe({ room: e, pin: t, epochOffset: n }) {
-	return y(Ue, b(We[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, We = 4096, Ge = 64;
+function Ke({ room: e, pin: t, epochOffset: n }) {
+	return b(He, x(Ue[t], 1), x(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), y(e));
 }
-function Je(e) {
-	let t = new He(e), n = t.take(Ue.length), r = t.integer(1), i = Object.keys(We).find((e) => We[e] === r);
-	if (!Re(n, Ue) || i === void 0) throw Error("e2ee: unknown kind of group");
+function qe(e) {
+	let t = new Ve(e), n = t.take(He.length), r = t.integer(1), i = Object.keys(Ue).find((e) => Ue[e] === r);
+	if (!S(n, He) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1191,37 +1191,37 @@ function Je(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Ye(e) {
+function Je(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Xe(e) {
+function Ye(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Ze = (e) => [...Xe(e).replace(/[\n\t]/g, " ")].slice(0, Ke).join("");
-function Qe({ participant: e, name: t }, n = null) {
-	let r = v(JSON.stringify({
+var Xe = (e) => [...Ye(e).replace(/[\n\t]/g, " ")].slice(0, Ge).join("");
+function Ze({ participant: e, name: t }, n = null) {
+	let r = y(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > Ge ? Qe({
+	return n && r.length > We ? Ze({
 		participant: e,
 		name: t
 	}) : r;
 }
-function $e(e) {
-	if (e.length > Ge) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Ye(e);
+function Qe(e) {
+	if (e.length > We) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Je(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Ze(n)
+		name: Xe(n)
 	};
 }
-function et({ credential: e, signatureKey: t }) {
-	let n = $e(e), { connector: r, admittedBy: i } = Ye(e);
+function $e({ credential: e, signatureKey: t }) {
+	let n = Qe(e), { connector: r, admittedBy: i } = Je(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
 	return {
@@ -1232,18 +1232,18 @@ function et({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function tt(e) {
-	let t = new He(e);
+function et(e) {
+	let t = new Ve(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var nt = class extends Error {
+var tt = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, rt = class extends nt {}, it = class extends nt {}, at = class extends nt {}, ot = class extends nt {}, st = class extends nt {}, ct = class extends nt {}, lt = class extends nt {}, ut = class extends nt {}, dt = class extends nt {}, ft = class extends nt {}, pt = class extends nt {}, mt = ht(globalThis, {});
-function ht(e, t) {
+}, nt = class extends tt {}, rt = class extends tt {}, it = class extends tt {}, at = class extends tt {}, ot = class extends tt {}, st = class extends tt {}, ct = class extends tt {}, lt = class extends tt {}, ut = class extends tt {}, dt = class extends tt {}, ft = class extends tt {}, pt = mt(globalThis, {});
+function mt(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1271,16 +1271,16 @@ function ht(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function gt() {
-	if (mt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function ht() {
+	if (pt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new pt(e);
+		throw new ft(e);
 	}
 }
-var _t = class {
+var gt = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1290,14 +1290,14 @@ var _t = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await gt());
+		this._api === void 0 && (this._api = await ht());
 	}
-}, vt = {
+}, _t = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, yt = {
+}, vt = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1310,45 +1310,45 @@ var _t = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, bt = {
+}, yt = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, C = /* @__PURE__ */ new Uint8Array(), xt = /* @__PURE__ */ new Uint8Array([
+}, w = /* @__PURE__ */ new Uint8Array(), bt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), St = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function Ct(e, t) {
+]), xt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function St(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function wt(...e) {
+function Ct(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function Tt(e) {
+function wt(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function Et(e, t) {
+function Tt(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Dt = /* @__PURE__ */ new Uint8Array([
+var Et = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1357,13 +1357,13 @@ var Dt = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Ot(e) {
-	return new Uint8Array(w(e));
+function Dt(e) {
+	return new Uint8Array(T(e));
 }
-function w(e) {
+function T(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var kt = class extends _t {
+var Ot = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1379,7 +1379,7 @@ var kt = class extends _t {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: C
+			value: w
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1400,14 +1400,14 @@ var kt = class extends _t {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), wt(Dt, this._suiteId, e, t);
+		return this._checkInit(), Ct(Et, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), wt(new Uint8Array([n >> 8, n]), Dt, this._suiteId, e, t);
+		return this._checkInit(), Ct(new Uint8Array([n >> 8, n]), Et, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : w(e), r = w(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : T(e), r = T(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1417,7 +1417,7 @@ var kt = class extends _t {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Ot(t);
+		let r = T(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = w, s = Dt(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1428,12 +1428,12 @@ var kt = class extends _t {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = w(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = T(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: w(e),
-			info: w(n)
+			salt: T(e),
+			info: T(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1443,9 +1443,9 @@ var kt = class extends _t {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === C) throw Error("Not initialized. Call init()");
+		if (this._suiteId === w) throw Error("Not initialized. Call init()");
 	}
-}, At = class extends kt {
+}, kt = class extends Ot {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1468,7 +1468,7 @@ var kt = class extends _t {
 			}
 		});
 	}
-}, jt = /* @__PURE__ */ new Uint8Array([
+}, At = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1476,7 +1476,7 @@ var kt = class extends _t {
 	112,
 	114,
 	107
-]), Mt = /* @__PURE__ */ new Uint8Array([
+]), jt = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1490,7 +1490,7 @@ var kt = class extends _t {
 	114,
 	101,
 	116
-]), Nt = class {
+]), Mt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1528,20 +1528,20 @@ var kt = class extends _t {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(xt);
-		r.set(Ct(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(bt);
+		r.set(St(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(w(e));
+		return await this._prim.deserializePublicKey(T(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(w(e));
+		return await this._prim.deserializePrivateKey(T(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1550,58 +1550,58 @@ var kt = class extends _t {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = w(e);
-		if (t.byteLength > 8192) throw new rt("Too long ikm");
+		let t = T(e);
+		if (t.byteLength > 8192) throw new nt("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : St(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = C, a = C, o = C;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : xt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = w, a = w, o = w;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = C;
+			let s = w;
 			if (e.senderKey !== void 0) {
-				let t = St(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = wt(a, o), a.fill(0), o.fill(0);
-				let n = St(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = xt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Ct(a, o), a.fill(0), o.fill(0);
+				let n = xt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = wt(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Ct(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new ot(e);
+			throw new at(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = St(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = St(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
+		let t = T(e.enc), n = await this._prim.deserializePublicKey(t), r = xt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = w, s = w, c = w;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = C;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = wt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = wt(new Uint8Array(t), new Uint8Array(a), i);
+			let i = w;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Ct(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Ct(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new st(e);
+			throw new ot(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(jt, e);
+		let n = this._kdf.buildLabeledIkm(At, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Mt, t, this.secretSize);
-			return await this._kdf.extractAndExpand(C, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(jt, t, this.secretSize);
+			return await this._kdf.extractAndExpand(w, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Pt = ["deriveBits"], Ft = /* @__PURE__ */ new Uint8Array([
+}, Nt = ["deriveBits"], Pt = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1609,7 +1609,7 @@ var kt = class extends _t {
 	112,
 	114,
 	107
-]), It = /* @__PURE__ */ new Uint8Array([115, 107]), Lt = /* @__PURE__ */ new Uint8Array([
+]), Ft = /* @__PURE__ */ new Uint8Array([115, 107]), It = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1619,7 +1619,7 @@ var kt = class extends _t {
 	97,
 	116,
 	101
-]), Rt = {
+]), Lt = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1661,7 +1661,7 @@ var kt = class extends _t {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, zt = {
+}, Rt = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1700,7 +1700,7 @@ var kt = class extends _t {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Bt = {
+}, zt = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1740,22 +1740,22 @@ var kt = class extends _t {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Vt(e, t) {
+function Bt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Ht(e, t) {
+function Vt(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Ut(e) {
+function Ht(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Wt = class extends _t {
+var Ut = class extends gt {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1792,15 +1792,15 @@ var Wt = class extends _t {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !0);
+			return await this._importRawKey(T(e), !0);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1808,17 +1808,17 @@ var Wt = class extends _t {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Tt(t.d).buffer;
+			return wt(t.d).buffer;
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !1);
+			return await this._importRawKey(T(e), !1);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1828,32 +1828,32 @@ var Wt = class extends _t {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Pt);
+			return await this._api.generateKey(this._alg, !0, Nt);
 		} catch (e) {
-			throw new pt(e);
+			throw new ft(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Ft, new Uint8Array(t)), r = Vt(this._curve.n, this._nSk), i;
+			let t = T(e), n = await this._hkdf.labeledExtract(w, Pt, new Uint8Array(t)), r = Bt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Lt, Ct(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Ut(t) && Ht(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, It, St(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Ht(t) && Vt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new ft(e);
+			throw new dt(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1864,11 +1864,11 @@ var Wt = class extends _t {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Pt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Nt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async dh(e, t) {
@@ -1878,7 +1878,7 @@ var Wt = class extends _t {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1893,32 +1893,32 @@ var Wt = class extends _t {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Pt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Pt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Nt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Gt(e) {
+function Wt(e) {
 	switch (e) {
-		case yt.DhkemP256HkdfSha256: return Rt;
-		case yt.DhkemP384HkdfSha384: return zt;
-		case yt.DhkemP521HkdfSha512: return Bt;
-		default: throw new pt(`Unsupported KEM ID for Ec: ${e}`);
+		case vt.DhkemP256HkdfSha256: return Lt;
+		case vt.DhkemP384HkdfSha384: return Rt;
+		case vt.DhkemP521HkdfSha512: return zt;
+		default: throw new ft(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Kt = class extends Wt {
+var Gt = class extends Ut {
 	constructor(e, t) {
-		super(Gt(e), t);
+		super(Wt(e), t);
 	}
-}, qt = ["encrypt", "decrypt"], Jt = class extends _t {
+}, Kt = ["encrypt", "decrypt"], qt = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1930,25 +1930,25 @@ var Kt = class extends Wt {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = w(e);
+		}), this._rawKey = T(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: w(e),
-			additionalData: w(n)
+			iv: T(e),
+			additionalData: T(n)
 		};
-		return await this._api.encrypt(r, this._key, w(t));
+		return await this._api.encrypt(r, this._key, T(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: w(e),
-			additionalData: w(n)
+			iv: T(e),
+			additionalData: T(n)
 		};
-		return await this._api.decrypt(r, this._key, w(t));
+		return await this._api.decrypt(r, this._key, T(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1957,15 +1957,15 @@ var Kt = class extends Wt {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, qt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kt);
 	}
-}, Yt = class {
+}, Jt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: bt.Aes128Gcm
+			value: yt.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1984,15 +1984,15 @@ var Kt = class extends Wt {
 		});
 	}
 	createEncryptionContext(e) {
-		return new Jt(e);
+		return new qt(e);
 	}
-}, Xt = class extends Yt {
+}, Yt = class extends Jt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: bt.Aes256Gcm
+			value: yt.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2010,13 +2010,13 @@ var Kt = class extends Wt {
 			value: 16
 		});
 	}
-}, Zt = class {
+}, Xt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: bt.ExportOnly
+			value: yt.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2035,21 +2035,21 @@ var Kt = class extends Wt {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new pt("Export only");
+		throw new ft("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Qt() {
+function Zt() {
 	return new Promise((e, t) => {
-		t(new pt("Not supported"));
+		t(new ft("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var $t = new Uint8Array([
+var Qt = new Uint8Array([
 	115,
 	101,
 	99
-]), en = class {
+]), $t = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2069,21 +2069,21 @@ var $t = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Qt();
+		return await Zt();
 	}
 	async open(e, t) {
-		return await Qt();
+		return await Zt();
 	}
 	async export(e, t) {
-		let n = w(e);
-		if (n.byteLength > 8192) throw new rt("Too long exporter context");
+		let n = T(e);
+		if (n.byteLength > 8192) throw new nt("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, $t, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, Qt, new Uint8Array(n), t);
 		} catch (e) {
-			throw new ct(e);
+			throw new st(e);
 		}
 	}
-}, tn = class extends en {}, nn = class extends en {
+}, en = class extends $t {}, tn = class extends $t {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2092,7 +2092,7 @@ var $t = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, rn = class extends en {
+}, nn = class extends $t {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2129,86 +2129,53 @@ var $t = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = Ct(e.seq, e.baseNonce.byteLength);
-		return Et(e.baseNonce, t).buffer;
+		let t = St(e.seq, e.baseNonce.byteLength);
+		return Tt(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new dt("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new ut("Message limit reached");
 		e.seq += 1;
 	}
-}, an = function(e, t, n, r) {
+}, rn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, on = function(e, t, n, r, i) {
+}, an = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, sn, cn = class {
+}, on, sn = class {
 	constructor() {
-		sn.set(this, Promise.resolve());
+		on.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = an(this, sn, "f");
-		return on(this, sn, t, "f"), await n, e;
+		}), n = rn(this, on, "f");
+		return an(this, on, t, "f"), await n, e;
 	}
 };
-sn = /* @__PURE__ */ new WeakMap();
+on = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var ln = function(e, t, n, r) {
+var cn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, un = function(e, t, n, r, i) {
+}, ln = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, dn, fn = class extends rn {
+}, un, dn = class extends nn {
 	constructor() {
-		super(...arguments), dn.set(this, void 0);
+		super(...arguments), un.set(this, void 0);
 	}
-	async open(e, t = C.buffer) {
-		un(this, dn, ln(this, dn, "f") ?? new cn(), "f");
-		let n = await ln(this, dn, "f").lock(), r;
+	async open(e, t = w.buffer) {
+		ln(this, un, cn(this, un, "f") ?? new sn(), "f");
+		let n = await cn(this, un, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), w(e), w(t));
-		} catch (e) {
-			throw new ut(e);
-		} finally {
-			n();
-		}
-		return this.incrementSeq(this._ctx), r;
-	}
-};
-dn = /* @__PURE__ */ new WeakMap();
-// node_modules/@hpke/core/esm/src/senderContext.js
-var pn = function(e, t, n, r) {
-	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
-	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
-	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, mn = function(e, t, n, r, i) {
-	if (r === "m") throw TypeError("Private method is not writable");
-	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
-	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
-	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, hn, gn = class extends rn {
-	constructor(e, t, n, r) {
-		super(e, t, n), Object.defineProperty(this, "enc", {
-			enumerable: !0,
-			configurable: !0,
-			writable: !0,
-			value: void 0
-		}), hn.set(this, void 0), this.enc = r;
-	}
-	async seal(e, t = C.buffer) {
-		mn(this, hn, pn(this, hn, "f") ?? new cn(), "f");
-		let n = await pn(this, hn, "f").lock(), r;
-		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), T(e), T(t));
 		} catch (e) {
 			throw new lt(e);
 		} finally {
@@ -2217,9 +2184,42 @@ var pn = function(e, t, n, r) {
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-hn = /* @__PURE__ */ new WeakMap();
+un = /* @__PURE__ */ new WeakMap();
+// node_modules/@hpke/core/esm/src/senderContext.js
+var fn = function(e, t, n, r) {
+	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
+	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
+	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
+}, pn = function(e, t, n, r, i) {
+	if (r === "m") throw TypeError("Private method is not writable");
+	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
+	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
+	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
+}, mn, hn = class extends nn {
+	constructor(e, t, n, r) {
+		super(e, t, n), Object.defineProperty(this, "enc", {
+			enumerable: !0,
+			configurable: !0,
+			writable: !0,
+			value: void 0
+		}), mn.set(this, void 0), this.enc = r;
+	}
+	async seal(e, t = w.buffer) {
+		pn(this, mn, fn(this, mn, "f") ?? new sn(), "f");
+		let n = await fn(this, mn, "f").lock(), r;
+		try {
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), T(e), T(t));
+		} catch (e) {
+			throw new ct(e);
+		} finally {
+			n();
+		}
+		return this.incrementSeq(this._ctx), r;
+	}
+};
+mn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var _n = new Uint8Array([
+var gn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2230,11 +2230,11 @@ var _n = new Uint8Array([
 	110,
 	99,
 	101
-]), vn = new Uint8Array([
+]), _n = new Uint8Array([
 	101,
 	120,
 	112
-]), yn = new Uint8Array([
+]), vn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2244,11 +2244,11 @@ var _n = new Uint8Array([
 	97,
 	115,
 	104
-]), bn = new Uint8Array([
+]), yn = new Uint8Array([
 	107,
 	101,
 	121
-]), xn = new Uint8Array([
+]), bn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2260,14 +2260,14 @@ var _n = new Uint8Array([
 	97,
 	115,
 	104
-]), Sn = new Uint8Array([
+]), xn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Cn = new Uint8Array([
+]), Sn = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2278,7 +2278,7 @@ var _n = new Uint8Array([
 	0,
 	0,
 	0
-]), wn = class extends _t {
+]), Cn = class extends gt {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2300,10 +2300,10 @@ var _n = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new rt("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new rt("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new rt("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Cn), this._suiteId.set(Ct(this._kem.id, 2), 4), this._suiteId.set(Ct(this._kdf.id, 2), 6), this._suiteId.set(Ct(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new nt("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new nt("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new nt("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(Sn), this._suiteId.set(St(this._kem.id, 2), 4), this._suiteId.set(St(this._kdf.id, 2), 6), this._suiteId.set(St(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2317,32 +2317,32 @@ var _n = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? vt.Base : vt.Auth : e.senderKey === void 0 ? vt.Psk : vt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? _t.Base : _t.Auth : e.senderKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? vt.Base : vt.Auth : e.senderPublicKey === void 0 ? vt.Psk : vt.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? _t.Base : _t.Auth : e.senderPublicKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = C.buffer) {
+	async seal(e, t, n = w.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = C.buffer) {
+	async open(e, t, n = w.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? C : Ot(n.psk.id), i = await this._kdf.labeledExtract(C, xn, r), a = n.info === void 0 ? C : Ot(n.info), o = await this._kdf.labeledExtract(C, yn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? w : Dt(n.psk.id), i = await this._kdf.labeledExtract(w, bn, r), a = n.info === void 0 ? w : Dt(n.info), o = await this._kdf.labeledExtract(w, vn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? C : Ot(n.psk.key), l = this._kdf.buildLabeledIkm(Sn, c), u = this._kdf.buildLabeledInfo(vn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === bt.ExportOnly) return {
+		let c = n.psk === void 0 ? w : Dt(n.psk.key), l = this._kdf.buildLabeledIkm(xn, c), u = this._kdf.buildLabeledInfo(_n, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === yt.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(bn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(_n, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(yn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(gn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2353,28 +2353,28 @@ var _n = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new nn(this._api, this._kdf, i.exporterSecret, n) : new gn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new tn(this._api, this._kdf, i.exporterSecret, n) : new hn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new tn(this._api, this._kdf, r.exporterSecret) : new fn(this._api, this._kdf, r);
+		return r.key === void 0 ? new en(this._api, this._kdf, r.exporterSecret) : new dn(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new rt("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new nt("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new rt("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new rt("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new rt("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new nt("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new nt("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new nt("Too long psk.id");
 		}
 	}
-}, Tn = class extends Nt {
+}, wn = class extends Mt {
 	constructor() {
-		let e = new At(), t = new Kt(yt.DhkemP256HkdfSha256, e);
-		super(yt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new kt(), t = new Gt(vt.DhkemP256HkdfSha256, e);
+		super(vt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.DhkemP256HkdfSha256
+			value: vt.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2397,7 +2397,7 @@ var _n = new Uint8Array([
 			value: 32
 		});
 	}
-}, En = class extends wn {}, Dn = class extends Tn {}, On = class extends At {}, kn = "X25519", An = new Uint8Array([
+}, Tn = class extends Cn {}, En = class extends wn {}, Dn = class extends kt {}, On = "X25519", kn = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2414,10 +2414,10 @@ var _n = new Uint8Array([
 	34,
 	4,
 	32
-]), jn = /* @__PURE__ */ (() => {
+]), An = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), Mn = class extends _t {
+})(), jn = class extends gt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2449,22 +2449,22 @@ var _n = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: kn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = An;
+		}), this._alg = { name: On }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = kn;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !0);
+			return await this._importRawKey(T(e), !0);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2472,17 +2472,17 @@ var _n = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return Tt(t.d).buffer;
+			return wt(t.d).buffer;
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !1);
+			return await this._importRawKey(T(e), !1);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2492,27 +2492,27 @@ var _n = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new at(e);
+			throw new it(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(kn, !0, Pt);
+			return await this._api.generateKey(On, !0, Nt);
 		} catch (e) {
-			throw new pt(e);
+			throw new ft(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Ft, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, It, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = T(e), n = await this._hkdf.labeledExtract(w, Pt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Ft, w, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new ft(e);
+			throw new dt(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2522,13 +2522,13 @@ var _n = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", jn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: kn,
+				let t = await this._api.importKey("raw", An.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: On,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new at(e);
+				throw new it(e);
 			}
 		}
 	}
@@ -2536,11 +2536,11 @@ var _n = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: kn,
+				name: On,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new it(e);
+			throw new rt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2550,26 +2550,26 @@ var _n = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== kn) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== On) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Pt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Pt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Nt);
 	}
-}, Nn = class extends Nt {
+}, Mn = class extends Mt {
 	constructor() {
-		let e = new At();
-		super(yt.DhkemX25519HkdfSha256, new Mn(e), e), Object.defineProperty(this, "id", {
+		let e = new kt();
+		super(vt.DhkemX25519HkdfSha256, new jn(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.DhkemX25519HkdfSha256
+			value: vt.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2594,26 +2594,26 @@ var _n = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function T(e) {
+function E(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Pn(e) {
+function Nn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Fn(e) {
+function Pn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function In(e) {
+function Fn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2621,102 +2621,102 @@ function In(e) {
 		return n;
 	}
 }
-function Ln(e, t) {
+function In(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Rn(e) {
+function Ln(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function zn(e, t) {
+function Rn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Pn(n));
+			let r = await e.digest(t, Nn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Bn(n, t), Pn(r));
+			let i = await e.sign("HMAC", await zn(n, t), Nn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Bn(n, t), Pn(r), Pn(i));
+			return e.verify("HMAC", await zn(n, t), Nn(r), Nn(i));
 		}
 	};
 }
-function Bn(e, t) {
-	return crypto.subtle.importKey("raw", Pn(e), {
+function zn(e, t) {
+	return crypto.subtle.importKey("raw", Nn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Vn(e) {
+function Bn(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(T(t), T(n));
+			let r = await e.extract(E(t), E(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(T(t), T(n), r);
+			let i = await e.expand(E(t), E(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Hn = { randomBytes(e) {
+var Vn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Un = class extends Error {
+} }, Hn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, E = class extends Un {
+}, D = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, D = class extends Un {
+}, O = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Wn = class extends Un {
+}, Un = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Gn = class extends Un {
+}, Wn = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Kn = class extends Un {
+}, Gn = class extends Hn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, O = class extends Un {
+}, k = class extends Hn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function qn(e, t, n) {
+async function Kn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: T(t),
-					info: T(i)
-				}, T(r), a ? T(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: E(t),
+					info: E(i)
+				}, E(r), a ? E(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Kn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: T(r)
-			}, T(t), i ? T(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: E(r)
+			}, E(t), i ? E(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2725,38 +2725,38 @@ async function qn(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: T(i)
+				info: E(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(T(t), r))
+				secret: new Uint8Array(await a.export(E(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: T(a),
-					enc: T(r)
+					info: E(a),
+					enc: E(r)
 				});
-				return new Uint8Array(await o.export(T(t), i));
+				return new Uint8Array(await o.export(E(t), i));
 			} catch (e) {
-				throw new Kn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Jn(t) : t;
-				return await n.kem.deserializePrivateKey(T(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? qn(t) : t;
+				return await n.kem.deserializePrivateKey(E(r));
 			} catch (e) {
-				throw new Kn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(T(e));
+				return await n.kem.deserializePublicKey(E(e));
 			} catch (e) {
-				throw new Kn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2772,11 +2772,11 @@ async function qn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Kn(`${e}`);
+				throw new Gn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(T(e));
+			let t = await n.kem.deriveKeyPair(E(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2793,12 +2793,12 @@ async function qn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Jn(e) {
+function qn(e) {
 	let t = 66 - e.byteLength;
-	return Ln(new Uint8Array(t), e);
+	return In(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var Yn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Xn = (e) => e, Zn = {
+var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2807,64 +2807,64 @@ var Yn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Xn = (e) => e, Zn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Xn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Xn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", Yn(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Yn(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Xn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Xn(n), Xn(t));
+		let r = await crypto.subtle.importKey("raw", Yn(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, Yn(n), Yn(t));
 	}
-}, Qn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Xn(t), "AES-GCM", !1, [e]), o = {
+}, Zn = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", Yn(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Xn(n),
-		additionalData: Xn(r)
+		iv: Yn(n),
+		additionalData: Yn(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Xn(i)));
-}, $n = {
-	encrypt: Qn("encrypt"),
-	decrypt: Qn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, Yn(i)));
+}, Qn = {
+	encrypt: Zn("encrypt"),
+	decrypt: Zn("decrypt")
 };
-async function er() {
-	let e = new En({
-		kem: new Nn(),
-		kdf: new On(),
-		aead: new Yt()
+async function $n() {
+	let e = new Tn({
+		kem: new Mn(),
+		kdf: new Dn(),
+		aead: new Jt()
 	});
 	return {
-		name: Yn,
-		kdf: Vn(new On()),
-		hash: zn(crypto.subtle, "SHA-256"),
-		hpke: await qn({
+		name: Jn,
+		kdf: Bn(new Dn()),
+		hash: Rn(crypto.subtle, "SHA-256"),
+		hpke: await Kn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, $n, e),
-		signature: Zn,
-		rng: Hn
+		}, Qn, e),
+		signature: Xn,
+		rng: Vn
 	};
 }
 // src/e2ee/chatkeys.ts
-var tr = 16, nr = 12, rr = 1024, ir = /* @__PURE__ */ new Uint8Array();
-async function ar(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(nr));
-	return y(r, await $n.encrypt(e, r, t, n));
+var er = 16, tr = 12, nr = 1024, rr = /* @__PURE__ */ new Uint8Array();
+async function ir(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(tr));
+	return b(r, await Qn.encrypt(e, r, t, n));
 }
-var or = class {
+var ar = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= rr) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= nr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ar(e, ir, t);
-		return t.fill(0), ze(n);
+		let t = b(...[...this.keys].flatMap(([e, t]) => [x(e, 4), t])), n = await ir(e, rr, t);
+		return t.fill(0), Le(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new He(x(t)), i = await $n.decrypt(e, r.take(nr), ir, r.take(r.left));
-		for (let e = new He(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(tr)];
+		let r = new Ve(Re(t)), i = await Qn.decrypt(e, r.take(tr), rr, r.take(r.left));
+		for (let e = new Ve(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(er)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2872,21 +2872,21 @@ var or = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = b(e, 4);
-		return ze(y(i, await ar(r, y(i, v(t)), v(JSON.stringify(n)))));
+		let i = x(e, 4);
+		return Le(b(i, await ir(r, b(i, y(t)), y(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new He(x(t)), r = n.integer(4), i = n.take(nr), a = this.keys.get(r);
+		let n = new Ve(Re(t)), r = n.integer(4), i = n.take(tr), a = this.keys.get(r);
 		return a ? {
-			fields: Ye(await $n.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: Be(i)
+			fields: Je(await Qn.decrypt(a, i, b(x(r, 4), y(e)), n.take(n.left))),
+			nonce: ze(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, sr = 3e4, cr = class {
+}, or = 3e4, sr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
@@ -2894,7 +2894,7 @@ var or = class {
 		this.self = e;
 	}
 	grant(e) {
-		this.requestedUntil = e + sr;
+		this.requestedUntil = e + or;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
@@ -2905,7 +2905,7 @@ var or = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, lr = 3, ur = 10, dr = 3, fr = 30, pr = class {
+}, cr = 3, lr = 10, ur = 3, dr = 30, fr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2915,10 +2915,10 @@ var or = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= lr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= ur],
-				["swapped", a(dr, (t) => mr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(fr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= cr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= lr],
+				["swapped", a(ur, (t) => pr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(dr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2926,61 +2926,61 @@ var or = class {
 		});
 	}
 };
-function mr({ report: { origin: e }, owner: t }) {
+function pr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: hr } = crypto;
-async function gr({ key: e }, t) {
-	return new Uint8Array(await hr.sign(e.algorithm.name === "ECDSA" ? {
+var { subtle: mr } = crypto;
+async function hr({ key: e }, t) {
+	return new Uint8Array(await mr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function _r(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function gr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: vr(),
+		jti: _r(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = ze(await Ve(v(r)))), i && (o.nonce = i);
+	r && (o.ath = Le(await Be(y(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => ze(v(JSON.stringify(e)))).join(".");
-	return `${s}.${ze(await gr(e, v(s)))}`;
+	}, o].map((e) => Le(y(JSON.stringify(e)))).join(".");
+	return `${s}.${Le(await hr(e, y(s)))}`;
 }
-function vr() {
-	return ze(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function _r() {
+	return Le(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: yr } = crypto, br = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), Le(v(e)), Le(v(t)), Le(n));
-async function xr(e, t, n) {
+var { subtle: vr } = crypto, yr = ({ room: e, participant: t, signatureKey: n }) => b(y("sotto e2ee 1 leaf"), x(0, 1), Ie(y(e)), Ie(y(t)), Ie(n));
+async function br(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Sr(r, n), s = Cr(i);
-		if (!o || o.jkt !== ze(await Ve(v(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await xr(r, n), s = Sr(i);
+		if (!o || o.jkt !== Le(await Be(y(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await yr.importKey("jwk", s, c, !1, ["verify"]);
-		return await yr.verify(c, l, x(a), br(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await vr.importKey("jwk", s, c, !1, ["verify"]);
+		return await vr.verify(c, l, Re(a), yr(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Sr(e, t) {
+async function xr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await yr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await yr.verify("Ed25519", t, x(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(x(r)));
+		let t = await vr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await vr.verify("Ed25519", t, Re(i), y(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(Re(r)));
 	}
 	return null;
 }
-function Cr(e) {
+function Sr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -2993,7 +2993,7 @@ function Cr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
+var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	service = null;
 	provider;
 	room;
@@ -3004,7 +3004,7 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Tr;
+	retryMs = wr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -3015,16 +3015,16 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: $e(e.credential).participant
+			participant: Qe(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Ye(r).identity;
+			let t = Je(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && Re(a.leaf.signatureKey, i) && Re(a.credential, r) || (a = {
+			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -3050,7 +3050,7 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Dr);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Er);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3059,10 +3059,10 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Tr;
+				this.retryMs = wr;
 			} catch (e) {
 				let { code: t } = a(e);
-				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				v("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -3070,18 +3070,18 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Er);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Tr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - wr), i = await xr(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await xr(t, e, r.keys));
+		let r = await this.issuerSince(n - Cr), i = await br(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await br(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Ze(i.name),
+			name: Xe(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3096,13 +3096,13 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 		}
 		return this.issuer;
 	}
-}, kr = 4096, k = class extends Error {
+}, Or = 4096, A = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Ar = class {
+}, kr = class {
 	mls;
 	room;
 	self;
@@ -3121,17 +3121,17 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Qe(this.self, await this.hooks.prove(e)))), ze(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ze(this.self, await this.hooks.prove(e)))), Le(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(qe({
+		let t = e.create ? await this.applicant?.createGroup(Ke({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new k("handshake", "the task does not fit the group");
-		let n = Mr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => x(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
+		let n = jr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => Re(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3147,65 +3147,65 @@ var wr = 6e4, Tr = 2e3, Er = 6e4, Dr = 864e5, Or = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && ze(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new k("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(x(t)));
+		if (n && Le(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new A("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(Re(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new k("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(x(t)));
+		if (this.checkOrder(e), !this.applicant) throw new A("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(Re(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new k("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new A("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(x(t)), r = et(n);
+			let n = await this.mls.inspect(Re(t)), r = $e(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get($e(e).participant);
-		return n !== void 0 && !Re(n, t);
+		let n = this.signatureKeys.get(Qe(e).participant);
+		return n !== void 0 && !S(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = Je(t.groupId);
-		if (s(r, this.hooks.pin())) throw new k("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new k("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = qe(t.groupId);
+		if (s(r, this.hooks.pin())) throw new A("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new A("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new k("impostor", "a participant has another signature key", $e(a.credential).name);
+		if (a) throw new A("impostor", "a participant has another signature key", Qe(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Mr(t)
+			members: jr(t)
 		};
-		jr(this.entered, o, r);
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new k("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set($e(e.credential).participant, e.signatureKey);
+		Ar(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(Qe(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function jr(e, { mls: t, members: n }, r) {
+function Ar(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new k("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new A("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new k("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Mr({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, et(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new k("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= kr)) throw new k("handshake", "the group is too large");
+function jr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, $e(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Or)) throw new A("handshake", "the group is too large");
 	return t;
 }
-function Nr(e, t, n, r) {
+function Mr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3232,14 +3232,14 @@ function Nr(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var Pr = "sotto.v1", Fr = {
+var Nr = "sotto.v1", Pr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ir = {
+}, Fr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3249,7 +3249,7 @@ var Pr = "sotto.v1", Fr = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Lr = 4096, Rr = class {
+}, Ir = 4096, Lr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3276,7 +3276,7 @@ var Pr = "sotto.v1", Fr = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Ze(String(n.name ?? ""))
+			name: Xe(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3306,8 +3306,8 @@ var Pr = "sotto.v1", Fr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Fr.chatBytes) throw new i("too_large");
-		if (Xe(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (y(t).length > Pr.chatBytes) throw new i("too_large");
+		if (Ye(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3327,12 +3327,12 @@ var Pr = "sotto.v1", Fr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Lr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ir && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Xe(o.slice(0, Fr.chatBytes))
+			text: Ye(o.slice(0, Pr.chatBytes))
 		});
 	}
-}, zr = 15e3, Br = class {
+}, Rr = 15e3, zr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3342,7 +3342,7 @@ var Pr = "sotto.v1", Fr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > zr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Rr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3360,9 +3360,9 @@ var Pr = "sotto.v1", Fr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= zr : t - n <= zr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Rr : t - n <= Rr;
 	}
-}, Vr = class {
+}, Br = class {
 	messages;
 	send;
 	state;
@@ -3391,7 +3391,7 @@ var Pr = "sotto.v1", Fr = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => _("message dropped", String(e)));
+		}).catch((e) => v("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -3428,7 +3428,7 @@ var Pr = "sotto.v1", Fr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Hr = 5e3, Ur = 1e3, Wr = class {
+}, Vr = 5e3, Hr = 1e3, Ur = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3447,7 +3447,7 @@ var Pr = "sotto.v1", Fr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Ur)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Hr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3456,7 +3456,7 @@ var Pr = "sotto.v1", Fr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Hr);
+		}, Vr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3472,13 +3472,13 @@ var Pr = "sotto.v1", Fr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Gr = 6e4, Kr = 15e3, qr = 5e3, Jr = 1e3, Yr = [
+}, Wr = 6e4, Gr = 15e3, Kr = 5e3, qr = 1e3, Jr = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording"
-], Xr = /* @__PURE__ */ new Uint8Array(), Zr = (e) => e.exportSecret("sotto chat history 1", Xr, 16), Qr = class {
+], Yr = /* @__PURE__ */ new Uint8Array(), Xr = (e) => e.exportSecret("sotto chat history 1", Yr, 16), Zr = class {
 	frames;
 	text;
 	consent;
@@ -3487,9 +3487,9 @@ var Pr = "sotto.v1", Fr = {
 	membership;
 	transitions;
 	identities;
-	chatKeys = new or();
-	rosterWatch = new Br();
-	frameWatch = new pr();
+	chatKeys = new ar();
+	rosterWatch = new zr();
+	frameWatch = new fr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3498,10 +3498,10 @@ var Pr = "sotto.v1", Fr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new cr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new sr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Wr(this.frames, () => this.publish()), this.identities = new Or(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Ar(e.mls, n, {
+		}), this.transitions = new Ur(this.frames, () => this.publish()), this.identities = new Dr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new kr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3517,16 +3517,16 @@ var Pr = "sotto.v1", Fr = {
 				name: e
 			})
 		});
-		let o = new Rr(this.chatKeys, {
+		let o = new Lr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Vr(o, a.request, () => t.get());
+		this.text = new Br(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), Jr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), qr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3549,7 +3549,7 @@ var Pr = "sotto.v1", Fr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), qr);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Kr);
 				return;
 		}
 	}
@@ -3560,7 +3560,7 @@ var Pr = "sotto.v1", Fr = {
 			if (!t) throw new i("e2ee_no_key");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", y(e), 32)
 			};
 		});
 		return this.queue = t.catch(() => void 0), t;
@@ -3580,7 +3580,7 @@ var Pr = "sotto.v1", Fr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			_("e2ee failed", String(e)), this.alarm(e instanceof k ? {
+			v("e2ee failed", String(e)), this.alarm(e instanceof A ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3590,10 +3590,10 @@ var Pr = "sotto.v1", Fr = {
 		}).then(() => this.publish());
 	}
 	send(e) {
-		e.catch((e) => _("e2ee request refused", a(e).code));
+		e.catch((e) => v("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new k("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new A("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3603,7 +3603,7 @@ var Pr = "sotto.v1", Fr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: $r(e),
+			causes: Qr(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3623,12 +3623,12 @@ var Pr = "sotto.v1", Fr = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: ze(t),
-			welcome: n ? ze(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Zr(r)) : ""
+			commit: Le(t),
+			welcome: n ? Le(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await Xr(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Gr;
+			let n = { ...a }, r = Wr;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3644,19 +3644,19 @@ var Pr = "sotto.v1", Fr = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof k && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Xr, 16)), n && await this.chatKeys.unwrap(await Zr(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Yr, 16)), n && await this.chatKeys.unwrap(await Xr(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Xr, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Yr, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
-		}), _("e2ee epoch", e);
+		}), v("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Nr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Mr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3665,7 +3665,7 @@ var Pr = "sotto.v1", Fr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Kr;
+		let t = performance.now() + Gr;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3707,7 +3707,7 @@ var Pr = "sotto.v1", Fr = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? tt(e.mls.authenticator) : "",
+			code: e ? et(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3715,7 +3715,7 @@ var Pr = "sotto.v1", Fr = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		_("e2ee alarm", e.kind), this.update({ alarm: e });
+		v("e2ee alarm", e.kind), this.update({ alarm: e });
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -3724,49 +3724,49 @@ var Pr = "sotto.v1", Fr = {
 		});
 	}
 };
-function $r({ fallback: e }) {
+function Qr({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Yr.find((t) => t === e?.kind) ?? "policy",
+		kind: Jr.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var ei = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ti = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ei], { type: "text/javascript;charset=utf-8" });
-function ni(e) {
+var $r = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ei = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", $r], { type: "text/javascript;charset=utf-8" });
+function ti(e) {
 	let t;
 	try {
-		if (t = ti && (self.URL || self.webkitURL).createObjectURL(ti), !t) throw "";
+		if (t = ei && (self.URL || self.webkitURL).createObjectURL(ei), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ei), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent($r), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ri = 1e4, ii = { encodedInsertableStreams: !0 };
-function ai(e) {
-	return new si(e);
+var ni = 1e4, ri = { encodedInsertableStreams: !0 };
+function ii(e) {
+	return new oi(e);
 }
-async function oi() {
+async function ai() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new ni();
+		e = new ti();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), ri), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), ni), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var si = class {
+var oi = class {
 	hooks;
-	worker = new ni();
+	worker = new ti();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3825,18 +3825,18 @@ var si = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && ci(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && si(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function ci(e) {
+async function si(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function A(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3845,7 +3845,7 @@ function A(e, t) {
 		}
 	};
 }
-function j(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3865,7 +3865,7 @@ function j(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function M(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3874,13 +3874,13 @@ function M(e, t) {
 		}
 	};
 }
-function N(e, t) {
-	return ui(e, t, (e, t) => t);
+function P(e, t) {
+	return li(e, t, (e, t) => t);
 }
-function li(e, t) {
+function ci(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function ui(e, t, n) {
+function li(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3892,23 +3892,23 @@ function ui(e, t, n) {
 		}
 	};
 }
-function di(e) {
+function ui(e) {
 	return () => [e, 0];
 }
-function fi() {
+function di() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function P(e) {
+function F(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function F(e, t) {
+function I(e, t) {
 	return (n) => e(t(n));
 }
-function I(e, t) {
+function L(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3920,17 +3920,17 @@ function I(e, t) {
 		return [i, a];
 	};
 }
-function pi(e) {
-	return (t) => I(e, (e) => e)(t);
+function fi(e) {
+	return (t) => L(e, (e) => e)(t);
 }
-var mi = [0, () => {}], hi = (e) => [1, (t, n) => {
+var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], gi = (e, t) => {
+}], hi = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, L = (e) => [2, (t, n) => {
+}, R = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], R = (e, t) => {
+}], gi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -3939,29 +3939,29 @@ var mi = [0, () => {}], hi = (e) => [1, (t, n) => {
 	}
 }, z = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], B = (e, t) => {
+}], _i = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, _i = (e) => [8, (t, n) => {
+}, vi = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], vi = (e, t) => {
+}], yi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
 	} catch {
 		return;
 	}
-}, V = (e) => {
-	let [t, n] = yi(e.length);
+}, B = (e) => {
+	let [t, n] = bi(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function yi(e) {
+function bi(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3973,38 +3973,38 @@ function yi(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new D("Length too large to encode (max is 2^30 - 1)");
+	throw new O("Length too large to encode (max is 2^30 - 1)");
 }
-function bi(e, t = 0) {
-	if (t >= e.length) throw new D("Offset beyond buffer");
+function xi(e, t = 0) {
+	if (t >= e.length) throw new O("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new D("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new O("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new D("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new O("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new D("8-byte length not supported in this implementation");
+	throw new O("8-byte length not supported in this implementation");
 }
-var H = (e, t) => {
-	if (t >= e.length) throw new D("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = bi(e, t), i = r + n;
-	if (t + i > e.length) throw new D("Data length exceeds buffer");
+var V = (e, t) => {
+	if (t >= e.length) throw new O("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = xi(e, t), i = r + n;
+	if (t + i > e.length) throw new O("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function U(e) {
+function H(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -4013,15 +4013,15 @@ function U(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = yi(n);
+		let [i, a] = bi(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function W(e) {
+function U(e) {
 	return (t, n) => {
-		let r = H(t, n);
+		let r = V(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -4033,42 +4033,42 @@ function W(e) {
 		return [s, a];
 	};
 }
-function xi(e) {
-	return I([U(I([F(V, In), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
 function Si(e) {
-	return A(W(j([A(H, Fn), e], (e, t) => [e, t])), (e) => {
+	return L([H(L([I(B, Fn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function Ci(e) {
+	return j(U(M([j(V, Pn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
-}
-function Ci(e, t) {
-	return F(U(I([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
 function wi(e, t) {
-	return A(W(j([e, t], (e, t) => [e, t])), (e) => {
+	return I(H(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Ti(e, t) {
+	return j(U(M([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ti(e) {
-	return F(U(I([_i, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function Ei(e) {
-	return A(W(j([vi, e], (e, t) => [e, t])), (e) => new Map(e));
+	return I(H(L([vi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Di(e) {
+	return j(U(M([yi, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Di(e, t, n) {
-	return n.digest(Oi(e, t));
+function Oi(e, t, n) {
+	return n.digest(ki(e, t));
 }
-function Oi(e, t) {
+function ki(e, t) {
 	let n = new TextEncoder().encode(e);
-	return P(pi([V, V]))([n, t]);
+	return F(fi([B, B]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function ki(e) {
+function Ai(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4081,9 +4081,9 @@ function ki(e) {
 		}];
 	};
 }
-function Ai(e) {
+function ji(e) {
 	return (t, n) => {
-		if (gi(t, n)?.[0] == 1) {
+		if (hi(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4091,29 +4091,29 @@ function Ai(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function ji(e) {
-	return (t) => Object.values(e).includes(t) ? Mi(e)[t] : void 0;
-}
 function Mi(e) {
+	return (t) => Object.values(e).includes(t) ? Ni(e)[t] : void 0;
+}
+function Ni(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Ni(e) {
+function Pi(e) {
 	return (t) => {
-		let n = ji(e)(t);
+		let n = Mi(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Pi(e) {
+function Fi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Fi = {
+var Ii = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4133,225 +4133,225 @@ var Fi = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Ii = F(L, Pi(Fi)), Li = M(R, Ni(Fi)), Ri = {
+}, Li = I(R, Fi(Ii)), Ri = N(gi, Pi(Ii)), zi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, zi = F(L, (e) => Ri[e]), Bi = M(R, ji(Ri));
+}, Bi = I(R, (e) => zi[e]), Vi = N(gi, Mi(zi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function G(e, t) {
+function W(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Vi = (e) => typeof e == "number" ? L(e) : zi(e), Hi = li(Bi, R), Ui = I([Vi, V], (e) => [e.extensionType, e.extensionData]), Wi = j([Hi, H], (e, t) => ({
+var Hi = (e) => typeof e == "number" ? R(e) : Bi(e), Ui = ci(Vi, gi), Wi = L([Hi, B], (e) => [e.extensionType, e.extensionData]), Gi = M([Ui, V], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Gi(e, t) {
-	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
-}
 function Ki(e, t) {
-	return e.length === t.length && e.every((e, n) => Gi(e, t[n]));
+	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
 }
 function qi(e, t) {
-	return e.filter((e) => !Ji(e.extensionType)).every((e) => t.extensions.includes(Yi(e.extensionType)));
+	return e.length === t.length && e.every((e, n) => Ki(e, t[n]));
 }
-function Ji(e) {
-	return typeof e != "number";
+function Ji(e, t) {
+	return e.filter((e) => !Yi(e.extensionType)).every((e) => t.extensions.includes(Xi(e.extensionType)));
 }
 function Yi(e) {
-	return typeof e == "number" ? e : Ri[e];
+	return typeof e != "number";
+}
+function Xi(e) {
+	return typeof e == "number" ? e : zi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Xi(e, t, n, r) {
-	return r.sign(e, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function Zi(e, t, n, r) {
+	return r.sign(e, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Zi(e, t, n, r, i) {
-	return i.verify(e, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function Qi(e, t, n, r, i) {
+	return i.verify(e, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var Qi = { mls10: 1 }, $i = F(L, (e) => Qi[e]), ea = M(R, ji(Qi)), ta = {
+var $i = { mls10: 1 }, ea = I(R, (e) => $i[e]), ta = N(gi, Mi($i)), na = {
 	basic: 1,
 	x509: 2
-}, na = F(L, Pi(ta)), ra = M(R, Ni(ta)), ia = I([
-	U($i),
-	U(Ii),
-	U(L),
-	U(L),
-	U(na)
+}, ra = I(R, Fi(na)), ia = N(gi, Pi(na)), aa = L([
+	H(ea),
+	H(Li),
+	H(R),
+	H(R),
+	H(ra)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), aa = j([
-	W(ea),
-	W(Li),
-	W(R),
-	W(R),
-	W(ra)
+]), oa = M([
+	U(ta),
+	U(Ri),
+	U(gi),
+	U(gi),
+	U(ia)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), oa = I([na, V], (e) => [e.credentialType, e.identity]), sa = I([na, U(V)], (e) => [e.credentialType, e.certificates]), ca = I([na, V], (e) => [e.credentialType, e.data]), la = (e) => {
+})), sa = L([ra, B], (e) => [e.credentialType, e.identity]), ca = L([ra, H(B)], (e) => [e.credentialType, e.certificates]), la = L([ra, B], (e) => [e.credentialType, e.data]), ua = (e) => {
 	switch (e.credentialType) {
-		case "basic": return oa(e);
-		case "x509": return sa(e);
-		default: return ca(e);
+		case "basic": return sa(e);
+		case "x509": return ca(e);
+		default: return la(e);
 	}
-}, ua = A(H, (e) => ({
+}, da = j(V, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), da = A(W(H), (e) => ({
+})), fa = j(U(V), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), fa = N(ra, (e) => {
+})), pa = P(ia, (e) => {
 	switch (e) {
-		case "basic": return ua;
-		case "x509": return da;
+		case "basic": return da;
+		case "x509": return fa;
 	}
-}), pa = {
+}), ma = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, ma = F(hi, (e) => pa[e]), ha = M(gi, ji(pa)), ga = I([_i, _i], (e) => [e.notBefore, e.notAfter]), _a = j([vi, vi], (e, t) => ({
+}, ha = I(mi, (e) => ma[e]), ga = N(hi, Mi(ma)), _a = L([vi, vi], (e) => [e.notBefore, e.notAfter]), va = M([yi, yi], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), va = {
+})), ya = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, ya = I([
-	V,
-	V,
-	la,
-	ia
+}, ba = L([
+	B,
+	B,
+	ua,
+	aa
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ba = j([
-	H,
-	H,
-	fa,
-	aa
+]), xa = M([
+	V,
+	V,
+	pa,
+	oa
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), xa = I([
-	ma,
-	ga,
-	U(Ui)
+})), Sa = L([
+	ha,
+	_a,
+	H(Wi)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Sa = I([ma, U(Ui)], (e) => [e.leafNodeSource, e.extensions]), Ca = I([
-	ma,
-	V,
-	U(Ui)
+]), Ca = L([ha, H(Wi)], (e) => [e.leafNodeSource, e.extensions]), wa = L([
+	ha,
+	B,
+	H(Wi)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), wa = (e) => {
+]), Ta = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return xa(e);
-		case "update": return Sa(e);
-		case "commit": return Ca(e);
+		case "key_package": return Sa(e);
+		case "update": return Ca(e);
+		case "commit": return wa(e);
 	}
-}, Ta = j([_a, W(Wi)], (e, t) => ({
+}, Ea = M([va, U(Gi)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ea = A(W(Wi), (e) => ({
+})), Da = j(U(Gi), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Da = j([H, W(Wi)], (e, t) => ({
+})), Oa = M([V, U(Gi)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Oa = N(ha, (e) => {
+})), ka = P(ga, (e) => {
 	switch (e) {
-		case "key_package": return Ta;
-		case "update": return Ea;
-		case "commit": return Da;
+		case "key_package": return Ea;
+		case "update": return Da;
+		case "commit": return Oa;
 	}
-}), ka = I([
-	Sa,
-	V,
-	z
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Aa = I([
+}), Aa = L([
 	Ca,
-	V,
+	B,
 	z
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), ja = (e) => {
+]), ja = L([
+	wa,
+	B,
+	z
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Ma = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return xa(e);
-		case "update": return ka(e);
-		case "commit": return Aa(e);
+		case "key_package": return Sa(e);
+		case "update": return Aa(e);
+		case "commit": return ja(e);
 	}
-}, Ma = j([
-	Ea,
-	H,
-	B
+}, Na = M([
+	Da,
+	V,
+	_i
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Na = j([
-	Da,
-	H,
-	B
+})), Pa = M([
+	Oa,
+	V,
+	_i
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-N(ha, (e) => {
+P(ga, (e) => {
 	switch (e) {
-		case "key_package": return Ta;
-		case "update": return Ma;
-		case "commit": return Na;
+		case "key_package": return Ea;
+		case "update": return Na;
+		case "commit": return Pa;
 	}
 });
-var Pa = I([ya, ja], (e) => [e, e]), Fa = I([
-	ya,
-	wa,
-	V
+var Fa = L([ba, Ma], (e) => [e, e]), Ia = L([
+	ba,
+	Ta,
+	B
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Ia = j([
-	ba,
-	Oa,
-	H
+]), La = M([
+	xa,
+	ka,
+	V
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), La = M(Ia, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ra = M(Ia, (e) => e.leafNodeSource === "commit" ? e : void 0), za = M(Ia, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Ba(e, t, n) {
+})), Ra = N(La, (e) => e.leafNodeSource === "key_package" ? e : void 0), za = N(La, (e) => e.leafNodeSource === "commit" ? e : void 0), Ba = N(La, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Va(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4371,66 +4371,66 @@ function Ba(e, t, n) {
 		};
 	}
 }
-async function Va(e, t, n) {
-	return {
-		...e,
-		signature: await Xi(t, "LeafNodeTBS", P(Pa)(e), n)
-	};
-}
 async function Ha(e, t, n) {
 	return {
 		...e,
-		signature: await Xi(t, "LeafNodeTBS", P(Pa)(e), n)
+		signature: await Zi(t, "LeafNodeTBS", F(Fa)(e), n)
 	};
 }
-function Ua(e, t, n, r) {
-	return Zi(e.signaturePublicKey, "LeafNodeTBS", P(Pa)(Ba(e, t, n)), e.signature, r);
+async function Ua(e, t, n) {
+	return {
+		...e,
+		signature: await Zi(t, "LeafNodeTBS", F(Fa)(e), n)
+	};
 }
-function Wa(e, t) {
-	return Zi(e.signaturePublicKey, "LeafNodeTBS", P(Pa)(e), e.signature, t);
+function Wa(e, t, n, r) {
+	return Qi(e.signaturePublicKey, "LeafNodeTBS", F(Fa)(Va(e, t, n)), e.signature, r);
+}
+function Ga(e, t) {
+	return Qi(e.signaturePublicKey, "LeafNodeTBS", F(Fa)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Ga = I([
-	$i,
-	Ii,
-	V,
-	Fa,
-	U(Ui)
+var Ka = L([
+	ea,
+	Li,
+	B,
+	Ia,
+	H(Wi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), Ka = j([
-	ea,
-	Li,
-	H,
-	La,
-	W(Wi)
+]), qa = M([
+	ta,
+	Ri,
+	V,
+	Ra,
+	U(Gi)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), qa = I([Ga, V], (e) => [e, e.signature]), Ja = j([Ka, H], (e, t) => ({
+})), Ja = L([Ka, B], (e) => [e, e.signature]), Ya = M([qa, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Ya(e, t, n) {
+async function Xa(e, t, n) {
 	return {
 		...e,
-		signature: await Xi(t, "KeyPackageTBS", P(Ga)(e), n)
+		signature: await Zi(t, "KeyPackageTBS", F(Ka)(e), n)
 	};
 }
-async function Xa(e, t) {
-	return Zi(e.leafNode.signaturePublicKey, "KeyPackageTBS", P(Ga)(e), e.signature, t);
+async function Za(e, t) {
+	return Qi(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(Ka)(e), e.signature, t);
 }
-function Za(e, t) {
-	return Di("MLS 1.0 KeyPackage Reference", P(qa)(e), t);
+function Qa(e, t) {
+	return Oi("MLS 1.0 KeyPackage Reference", F(Ja)(e), t);
 }
-async function Qa(e, t, n, r, i, a, o) {
+async function $a(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4445,98 +4445,98 @@ async function Qa(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Ya({
+		publicPackage: await Xa({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Ha(u, i.signKey, a.signature),
+			leafNode: await Ua(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function K(e, t, n, r, i) {
-	return i.expand(e, P(pi([
-		L,
-		V,
-		V
+function G(e, t, n, r, i) {
+	return i.expand(e, F(fi([
+		R,
+		B,
+		B
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
 		n
 	]), r);
 }
-async function q(e, t, n) {
-	return K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function K(e, t, n) {
+	return G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function $a(e, t, n, r, i) {
-	return K(e, t, P(z)(n), r, i);
+async function eo(e, t, n, r, i) {
+	return G(e, t, F(z)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var eo = {
+var to = {
 	external: 1,
 	resumption: 2
-}, to = F(hi, (e) => eo[e]), no = M(gi, ji(eo)), ro = {
+}, no = I(mi, (e) => to[e]), ro = N(hi, Mi(to)), io = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, io = F(hi, (e) => ro[e]), ao = M(gi, ji(ro)), oo = I([to, V], (e) => [e.psktype, e.pskId]), so = I([
-	to,
-	io,
-	V,
-	_i
+}, ao = I(mi, (e) => io[e]), oo = N(hi, Mi(io)), so = L([no, B], (e) => [e.psktype, e.pskId]), co = L([
+	no,
+	ao,
+	B,
+	vi
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), co = j([
-	ao,
-	H,
-	vi
+]), lo = M([
+	oo,
+	V,
+	yi
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), lo = (e) => {
+})), uo = (e) => {
 	switch (e.psktype) {
-		case "external": return oo(e);
-		case "resumption": return so(e);
+		case "external": return so(e);
+		case "resumption": return co(e);
 	}
-}, uo = N(no, (e) => {
+}, fo = P(ro, (e) => {
 	switch (e) {
-		case "external": return A(H, (t) => ({
+		case "external": return j(V, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return A(co, (t) => ({
+		case "resumption": return j(lo, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), fo = I([lo, V], (e) => [e, e.pskNonce]), po = j([uo, H], (e, t) => ({
+}), po = L([uo, B], (e) => [e, e.pskNonce]), mo = M([fo, V], (e, t) => ({
 	...e,
 	pskNonce: t
-})), mo = I([
-	fo,
-	L,
-	L
+})), ho = L([
+	po,
+	R,
+	R
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function ho(e, t, n, r, i, a) {
+async function go(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await K(await a.kdf.extract(o, n), "derived psk", P(mo)({
+	return a.kdf.extract(await G(await a.kdf.extract(o, n), "derived psk", F(ho)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var go = {
+var _o = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4544,111 +4544,111 @@ var go = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, _o = F(L, (e) => go[e]), vo = M(R, ji(go)), yo = F(qa, (e) => e.keyPackage), bo = A(Ja, (e) => ({ keyPackage: e })), xo = F(Fa, (e) => e.leafNode), So = A(za, (e) => ({ leafNode: e })), Co = F(z, (e) => e.removed), wo = A(B, (e) => ({ removed: e })), To = F(fo, (e) => e.preSharedKeyId), Eo = A(po, (e) => ({ preSharedKeyId: e })), Do = I([
-	V,
-	$i,
-	Ii,
-	U(Ui)
+}, vo = I(R, (e) => _o[e]), yo = N(gi, Mi(_o)), bo = I(Ja, (e) => e.keyPackage), xo = j(Ya, (e) => ({ keyPackage: e })), So = I(Ia, (e) => e.leafNode), Co = j(Ba, (e) => ({ leafNode: e })), wo = I(z, (e) => e.removed), To = j(_i, (e) => ({ removed: e })), Eo = I(po, (e) => e.preSharedKeyId), Do = j(mo, (e) => ({ preSharedKeyId: e })), Oo = L([
+	B,
+	ea,
+	Li,
+	H(Wi)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Oo = j([
-	H,
-	ea,
-	Li,
-	W(Wi)
+]), ko = M([
+	V,
+	ta,
+	Ri,
+	U(Gi)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), ko = F(V, (e) => e.kemOutput), Ao = A(H, (e) => ({ kemOutput: e })), jo = F(U(Ui), (e) => e.extensions), Mo = A(W(Wi), (e) => ({ extensions: e })), No = I([_o, yo], (e) => [e.proposalType, e.add]), Po = I([_o, xo], (e) => [e.proposalType, e.update]), Fo = I([_o, Co], (e) => [e.proposalType, e.remove]), Io = I([_o, To], (e) => [e.proposalType, e.psk]), Lo = I([_o, Do], (e) => [e.proposalType, e.reinit]), Ro = I([_o, ko], (e) => [e.proposalType, e.externalInit]), zo = I([_o, jo], (e) => [e.proposalType, e.groupContextExtensions]), Bo = I([L, V], (e) => [e.proposalType, e.proposalData]), Vo = (e) => {
+})), Ao = I(B, (e) => e.kemOutput), jo = j(V, (e) => ({ kemOutput: e })), Mo = I(H(Wi), (e) => e.extensions), No = j(U(Gi), (e) => ({ extensions: e })), Po = L([vo, bo], (e) => [e.proposalType, e.add]), Fo = L([vo, So], (e) => [e.proposalType, e.update]), Io = L([vo, wo], (e) => [e.proposalType, e.remove]), Lo = L([vo, Eo], (e) => [e.proposalType, e.psk]), Ro = L([vo, Oo], (e) => [e.proposalType, e.reinit]), zo = L([vo, Ao], (e) => [e.proposalType, e.externalInit]), Bo = L([vo, Mo], (e) => [e.proposalType, e.groupContextExtensions]), Vo = L([R, B], (e) => [e.proposalType, e.proposalData]), Ho = (e) => {
 	switch (e.proposalType) {
-		case "add": return No(e);
-		case "update": return Po(e);
-		case "remove": return Fo(e);
-		case "psk": return Io(e);
-		case "reinit": return Lo(e);
-		case "external_init": return Ro(e);
-		case "group_context_extensions": return zo(e);
-		default: return Bo(e);
+		case "add": return Po(e);
+		case "update": return Fo(e);
+		case "remove": return Io(e);
+		case "psk": return Lo(e);
+		case "reinit": return Ro(e);
+		case "external_init": return zo(e);
+		case "group_context_extensions": return Bo(e);
+		default: return Vo(e);
 	}
-}, Ho = A(bo, (e) => ({
+}, Uo = j(xo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Uo = A(So, (e) => ({
+})), Wo = j(Co, (e) => ({
 	proposalType: "update",
 	update: e
-})), Wo = A(wo, (e) => ({
+})), Go = j(To, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Go = A(Eo, (e) => ({
+})), Ko = j(Do, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), Ko = A(Oo, (e) => ({
+})), qo = j(ko, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), qo = A(Ao, (e) => ({
+})), Jo = j(jo, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Jo = A(Mo, (e) => ({
+})), Yo = j(No, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Yo(e) {
-	return A(H, (t) => ({
+function Xo(e) {
+	return j(V, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Xo = li(N(vo, (e) => {
+var Zo = ci(P(yo, (e) => {
 	switch (e) {
-		case "add": return Ho;
-		case "update": return Uo;
-		case "remove": return Wo;
-		case "psk": return Go;
-		case "reinit": return Ko;
-		case "external_init": return qo;
-		case "group_context_extensions": return Jo;
+		case "add": return Uo;
+		case "update": return Wo;
+		case "remove": return Go;
+		case "psk": return Ko;
+		case "reinit": return qo;
+		case "external_init": return Jo;
+		case "group_context_extensions": return Yo;
 	}
-}), N(R, (e) => Yo(e))), Zo = {
+}), P(gi, (e) => Xo(e))), Qo = {
 	proposal: 1,
 	reference: 2
-}, Qo = F(hi, (e) => Zo[e]), $o = M(gi, ji(Zo)), es = I([Qo, Vo], (e) => [e.proposalOrRefType, e.proposal]), ts = I([Qo, V], (e) => [e.proposalOrRefType, e.reference]), ns = (e) => {
+}, $o = I(mi, (e) => Qo[e]), es = N(hi, Mi(Qo)), ts = L([$o, Ho], (e) => [e.proposalOrRefType, e.proposal]), ns = L([$o, B], (e) => [e.proposalOrRefType, e.reference]), rs = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return es(e);
-		case "reference": return ts(e);
+		case "proposal": return ts(e);
+		case "reference": return ns(e);
 	}
-}, rs = N($o, (e) => {
+}, is = P(es, (e) => {
 	switch (e) {
-		case "proposal": return A(Xo, (t) => ({
+		case "proposal": return j(Zo, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return A(H, (t) => ({
+		case "reference": return j(V, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function is(e, t, n, r, i) {
-	return i.seal(e, r, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function as(e, t, n, r, i) {
+	return i.seal(e, r, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function as(e, t, n, r, i, a) {
-	return a.open(e, r, i, P(pi([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function os(e, t, n, r, i, a) {
+	return a.open(e, r, i, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var os = I([
-	$i,
-	Ii,
-	V,
-	_i,
-	V,
-	V,
-	U(Ui)
+var ss = L([
+	ea,
+	Li,
+	B,
+	vi,
+	B,
+	B,
+	H(Wi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4657,14 +4657,14 @@ var os = I([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), ss = j([
-	ea,
-	Li,
-	H,
-	vi,
-	H,
-	H,
-	W(Wi)
+]), cs = M([
+	ta,
+	Ri,
+	V,
+	yi,
+	V,
+	V,
+	U(Gi)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4674,159 +4674,159 @@ var os = I([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function cs(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return K(await n.extract(t, i), "epoch", P(os)(e), n.size, n);
-}
 async function ls(e, t, n, r) {
-	return K(await r.extract(t, n), "joiner", P(os)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return G(await n.extract(t, i), "epoch", F(ss)(e), n.size, n);
+}
+async function us(e, t, n, r) {
+	return G(await r.extract(t, n), "joiner", F(ss)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var us = {
+var ds = {
 	leaf: 1,
 	parent: 2
-}, ds = F(hi, (e) => us[e]), fs = M(gi, ji(us)), ps = I([
-	V,
-	V,
-	U(z)
+}, fs = I(mi, (e) => ds[e]), ps = N(hi, Mi(ds)), ms = L([
+	B,
+	B,
+	H(z)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), ms = j([
-	H,
-	H,
-	W(B)
+]), hs = M([
+	V,
+	V,
+	U(_i)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
+function q(e) {
+	return e;
+}
 function J(e) {
 	return e;
 }
-function Y(e) {
-	return e;
-}
-function hs(e) {
+function gs(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function gs(e) {
+function _s(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function _s(e) {
+function vs(e) {
 	return e % 2 == 0;
 }
-function X(e) {
-	return J(e * 2);
-}
-function vs(e) {
-	return Y(e / 2);
-}
-function Z(e) {
-	return e == 0 ? 0 : (e - 1) / 2 + 1;
+function Y(e) {
+	return q(e * 2);
 }
 function ys(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
+	return J(e / 2);
+}
+function X(e) {
+	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
 function bs(e) {
-	return J((1 << hs(e)) - 1);
+	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
 function xs(e) {
-	return bs(ys(e));
+	return q((1 << gs(e)) - 1);
 }
 function Ss(e) {
-	let t = gs(e);
-	if (t === 0) throw new O("leaf node has no children");
-	return J(e ^ 1 << t - 1);
+	return xs(bs(e));
 }
 function Cs(e) {
-	let t = gs(e);
-	if (t === 0) throw new O("leaf node has no children");
-	return J(e ^ 3 << t - 1);
+	let t = _s(e);
+	if (t === 0) throw new k("leaf node has no children");
+	return q(e ^ 1 << t - 1);
 }
-function ws(e, t) {
-	if (e === xs(t)) throw new O("root node has no parent");
-	let n = gs(e), r = e >> n + 1 & 1;
-	return J((e | 1 << n) ^ r << n + 1);
+function ws(e) {
+	let t = _s(e);
+	if (t === 0) throw new k("leaf node has no children");
+	return q(e ^ 3 << t - 1);
 }
 function Ts(e, t) {
-	let n = ws(e, t);
-	return e < n ? Cs(n) : Ss(n);
+	if (e === Ss(t)) throw new k("root node has no parent");
+	let n = _s(e), r = e >> n + 1 & 1;
+	return q((e | 1 << n) ^ r << n + 1);
 }
 function Es(e, t) {
-	let n = xs(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = ws(e, t), r.push(e);
-	return r;
+	let n = Ts(e, t);
+	return e < n ? ws(n) : Cs(n);
 }
 function Ds(e, t) {
-	if (e === xs(t)) return [];
-	let n = Es(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Ts(e, t));
+	let n = Ss(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = Ts(e, t), r.push(e);
+	return r;
 }
-function Os(e, t, n) {
-	return Es(e, Z(n)).includes(t);
+function Os(e, t) {
+	if (e === Ss(t)) return [];
+	let n = Ds(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Es(e, t));
+}
+function ks(e, t, n) {
+	return Ds(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var ks = (e) => {
+var As = (e) => {
 	switch (e.nodeType) {
-		case "parent": return I([ds, ps], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return I([ds, Fa], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return L([fs, ms], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return L([fs, Ia], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, As = N(fs, (e) => {
+}, js = P(ps, (e) => {
 	switch (e) {
-		case "parent": return A(ms, (t) => ({
+		case "parent": return j(hs, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return A(Ia, (t) => ({
+		case "leaf": return j(La, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function js(e) {
+function Ms(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Ms(e) {
-	if (e[e.length - 1] === void 0) throw new O("The last node in the ratchet tree must be non-blank.");
-	let t = Ns(e.length), n = e.slice();
+function Ns(e) {
+	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
+	let t = Ps(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ns(e) {
+function Ps(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Ps(e) {
+function Fs(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Fs = F(U(ki(ks)), Ps), Is = A(W(Ai(As)), Ms);
-function Ls(e) {
-	let t = e.findIndex((e, t) => e === void 0 && _s(J(t)));
-	if (!(t < 0)) return J(t);
-}
+var Is = I(H(Ai(As)), Fs), Ls = j(U(ji(js)), Ns);
 function Rs(e) {
-	let t = Ls(e);
-	return t === void 0 ? J(e.length + 1) : t;
+	let t = e.findIndex((e, t) => e === void 0 && vs(q(t)));
+	if (!(t < 0)) return q(t);
 }
-function zs(e, t) {
-	let n = J(e.length + 1);
+function zs(e) {
+	let t = Rs(e);
+	return t === void 0 ? q(e.length + 1) : t;
+}
+function Bs(e, t) {
+	let n = q(e.length + 1);
 	return [[
 		...e,
 		void 0,
@@ -4837,10 +4837,10 @@ function zs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Bs(e, t) {
-	let n = Ls(e);
-	if (n === void 0) return zs(e, t);
-	let r = vs(n), i = Es(n, Z(e.length)), a = e.slice();
+function Vs(e, t) {
+	let n = Rs(e);
+	if (n === void 0) return Bs(e, t);
+	let r = ys(n), i = Ds(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4859,53 +4859,53 @@ function Bs(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Vs(e, t, n) {
-	let r = X(n), i = Es(r, Z(e.length)), a = e.slice();
+function Hs(e, t, n) {
+	let r = Y(n), i = Ds(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Hs(e, t) {
-	let n = X(t), r = Es(n, Z(e.length)), i = e.slice();
+function Us(e, t) {
+	let n = Y(t), r = Ds(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Us(i);
+	return i[n] = void 0, Ws(i);
 }
-function Us(e) {
-	return Ms(Ps(e));
-}
-function Ws(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (_s(t)) return [];
-		let n = Ss(t), r = Cs(t), i = Ws(e, n), a = Ws(e, r);
-		return [...i, ...a];
-	}
-	return _s(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => X(Y(e)))];
+function Ws(e) {
+	return Ns(Fs(e));
 }
 function Gs(e, t) {
-	let n = X(e), r = vs(J(t.length)), i = Ds(n, r);
-	return Es(n, r).filter((e, n) => Ws(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (vs(t)) return [];
+		let n = Cs(t), r = ws(t), i = Gs(e, n), a = Gs(e, r);
+		return [...i, ...a];
+	}
+	return vs(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
 function Ks(e, t) {
-	let n = X(e), r = Z(t.length), i = Ds(n, r);
-	return Es(n, r).reduce((e, n, r) => {
-		let a = Ws(t, i[r]);
+	let n = Y(e), r = ys(q(t.length)), i = Os(n, r);
+	return Ds(n, r).filter((e, n) => Gs(t, i[n]).length !== 0);
+}
+function qs(e, t) {
+	let n = Y(e), r = X(t.length), i = Os(n, r);
+	return Ds(n, r).reduce((e, n, r) => {
+		let a = Gs(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function qs(e, t) {
+function Js(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = J(t);
-		_s(e) && r(vs(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		let e = q(t);
+		vs(e) && r(ys(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4913,133 +4913,133 @@ function qs(e, t) {
 			}
 		});
 	}
-	return Us(n);
+	return Ws(n);
 }
-function Js(e, t, n) {
-	let r = xs(Z(e.length)), i = X(t);
+function Ys(e, t, n) {
+	let r = Ss(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = ws(i, Z(e.length));
+		i = Ts(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new O("Expected parent node");
+			if (t.nodeType === "leaf") throw new k("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Ys(e, t) {
-	return Js(e, vs(t), (e, t) => e)?.[0] ?? xs(Z(e.length));
-}
 function Xs(e, t) {
+	return Ys(e, ys(t), (e, t) => e)?.[0] ?? Ss(X(e.length));
+}
+function Zs(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (_s(J(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new O("Found parent node in leaf node position");
-			return G(P(Fa)(e.leaf), P(Fa)(t));
+		if (vs(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
+			return W(F(Ia)(e.leaf), F(Ia)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : vs(J(n));
+	return n === -1 ? void 0 : ys(q(n));
 }
-function Zs(e, t) {
-	let n = e[X(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new E("Unable to find leafnode for leafIndex");
+function Qs(e, t) {
+	let n = e[Y(t)];
+	if (n === void 0 || n.nodeType === "parent") throw new D("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var Qs = I([
-	ds,
+var $s = L([
+	fs,
 	z,
-	ki(Fa)
+	Ai(Ia)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), $s = j([B, Ai(Ia)], (e, t) => ({
+]), ec = M([_i, ji(La)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), ec = I([
-	ds,
-	ki(ps),
-	V,
-	V
+})), tc = L([
+	fs,
+	Ai(ms),
+	B,
+	B
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), tc = j([
-	Ai(ms),
-	H,
-	H
+]), nc = M([
+	ji(hs),
+	V,
+	V
 ], (e, t, n) => ({
 	nodeType: "parent",
 	parentNode: e,
 	leftHash: t,
 	rightHash: n
 }));
-N(fs, (e) => {
+P(ps, (e) => {
 	switch (e) {
-		case "leaf": return $s;
-		case "parent": return tc;
+		case "leaf": return ec;
+		case "parent": return nc;
 	}
 });
-async function nc(e, t) {
-	return rc(e, bs(e.length), t);
+async function rc(e, t) {
+	return ic(e, xs(e.length), t);
 }
-async function rc(e, t, n) {
-	if (_s(t)) {
+async function ic(e, t, n) {
+	if (vs(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new O("Somehow found parent node in leaf position");
-		let i = P(Qs)({
+		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
+		let i = F($s)({
 			nodeType: "leaf",
-			leafIndex: vs(t),
+			leafIndex: ys(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new O("Somehow found leaf node in parent position");
-		let i = await rc(e, Ss(t), n), a = await rc(e, Cs(t), n), o = {
+		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
+		let i = await ic(e, Cs(t), n), a = await ic(e, ws(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(P(ec)(o));
+		return await n.digest(F(tc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var ic = I([
-	V,
-	V,
-	V
+var ac = L([
+	B,
+	B,
+	B
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function ac(e, t) {
+function oc(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function oc(e, t) {
+async function sc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || ac(n, await sc(e, t));
+	return n.length === 0 || oc(n, await cc(e, t));
 }
-function sc(e, t) {
+function cc(e, t) {
 	return e.reduce(async (n, r, i) => {
-		let a = J(i);
-		if (!_s(a) || r === void 0) return n;
-		let o = { ...await n }, s = xs(Z(e.length));
+		let a = q(i);
+		if (!vs(a) || r === void 0) return n;
+		let o = { ...await n }, s = Ss(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await lc(e, a, t);
-			if (i === void 0) throw new O("Reached root before completing parent hash coeverage");
-			let s = cc(n);
-			if (s !== void 0 && G(r, s)) {
+			let [r, i] = await uc(e, a, t);
+			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
+			let s = lc(n);
+			if (s !== void 0 && W(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -5051,41 +5051,41 @@ function sc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function cc(e) {
+function lc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function lc(e, t, n) {
-	let r = xs(Z(e.length));
+async function uc(e, t, n) {
+	let r = Ss(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Ys(e, t), a = e[i];
+	let i = Xs(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Cs(i) : Ss(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new O("Expected non-blank parent Node");
-	let s = await rc(qs(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? ws(i) : Cs(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
+	let s = await ic(Js(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(P(ic)(c)), i];
+	return [await n.digest(F(ac)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var uc = I([V, V], (e) => [e.kemOutput, e.ciphertext]), dc = j([H, H], (e, t) => ({
+var dc = L([B, B], (e) => [e.kemOutput, e.ciphertext]), fc = M([V, V], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), fc = I([V, U(uc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), pc = j([H, W(dc)], (e, t) => ({
+})), pc = L([B, H(dc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), mc = M([V, U(fc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), mc = I([Fa, U(fc)], (e) => [e.leafNode, e.nodes]), hc = j([Ra, W(pc)], (e, t) => ({
+})), hc = L([Ia, H(pc)], (e) => [e.leafNode, e.nodes]), gc = M([za, U(mc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function gc(e, t, n, r, i, a = []) {
-	let o = e[X(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new O("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await q(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = Ks(t, e), d = e.slice();
-	bc(d, t);
-	let [f, p] = await yc(u, s, t, d, i, new Set(a)), m = await vc(u, p, i), h = await lc(m, X(t), i.hash), g = await Va({
+async function _c(e, t, n, r, i, a = []) {
+	let o = e[Y(t)];
+	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = qs(t, e), d = e.slice();
+	xc(d, t);
+	let [f, p] = await bc(u, s, t, d, i, new Set(a)), m = await yc(u, p, i), h = await uc(m, Y(t), i.hash), g = await Ha({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5096,30 +5096,30 @@ async function gc(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[X(t)] = {
+	m[Y(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await nc(m, i.hash), te = {
+	let _ = await rc(m, i.hash), ee = {
 		...n,
-		treeHash: ee,
+		treeHash: _,
 		epoch: n.epoch + 1n
-	}, ne = f.slice(0, f.length - 1).reverse();
+	}, te = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(_c(e, m, te, i)))
+			nodes: await Promise.all(te.map(vc(e, m, ee, i)))
 		},
-		ne,
+		te,
 		l.privateKey
 	];
 }
-function _c(e, t, n, r) {
+function vc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: js(t[i.nodeIndex]),
+		hpkePublicKey: Ms(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await is(await r.hpke.importPublicKey(js(e[t])), "UpdatePathNode", P(os)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await as(await r.hpke.importPublicKey(Ms(e[t])), "UpdatePathNode", F(ss)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5127,10 +5127,10 @@ function _c(e, t, n, r) {
 		}))
 	});
 }
-async function vc(e, t, n) {
+async function yc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await lc(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new O("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await uc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5141,9 +5141,9 @@ async function vc(e, t, n) {
 	}
 	return t;
 }
-async function yc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function bc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await q(s.secret, "path", i.kdf), l = await q(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5158,31 +5158,31 @@ async function yc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: X(n),
+		nodeIndex: Y(n),
 		sendTo: []
 	}], r]));
 }
-function bc(e, t) {
-	for (let n of Es(X(t), Z(e.length))) e[n] = void 0;
+function xc(e, t) {
+	for (let n of Ds(Y(t), X(e.length))) e[n] = void 0;
 }
-async function xc(e, t, n, r, i = !1) {
+async function Sc(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[X(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new O("Leaf node not defined or is parent");
-		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new E("Public key in the LeafNode is the same as the committer's current leaf node");
+		let r = e[Y(t)];
+		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
+		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new D("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new E("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new D("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[X(t)] = {
+	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Gs(t, e).reverse();
-	bc(a, t);
+	let o = Ks(t, e).reverse();
+	xc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new E("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new D("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await lc(a, t, r);
+		let n = await uc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5192,67 +5192,67 @@ async function xc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await lc(a, X(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
+	if (!W((await uc(a, Y(t), r))[0], n.leafNode.parentHash)) throw new D("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Sc(e, t, n) {
-	let r = Ks(n, e);
-	for (let { nodeIndex: n } of r) if (Os(X(t), n, e.length)) return n;
-	throw new E("Could not find common ancestor");
+function Cc(e, t, n) {
+	let r = qs(n, e);
+	for (let { nodeIndex: n } of r) if (ks(Y(t), n, e.length)) return n;
+	throw new D("Could not find common ancestor");
 }
-function Cc(e, t, n, r) {
-	let i = Ks(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Os(X(t), a, e.length)) return {
+function wc(e, t, n, r) {
+	let i = qs(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (ks(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new E("Could not find common ancestor");
+	throw new D("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var wc = I([U(ns), ki(mc)], (e) => [e.proposals, e.path]), Tc = j([W(rs), Ai(hc)], (e, t) => ({
+var Tc = L([H(rs), Ai(hc)], (e) => [e.proposals, e.path]), Ec = M([U(is), ji(gc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Ec = {
+})), Dc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Dc = F(hi, (e) => Ec[e]), Oc = M(gi, ji(Ec)), kc = {
+}, Oc = I(mi, (e) => Dc[e]), kc = N(hi, Mi(Dc)), Ac = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Ac = (e) => F(L, (e) => kc[e])(e), jc = M(R, ji(kc)), Mc = {
+}, jc = (e) => I(R, (e) => Ac[e])(e), Mc = N(gi, Mi(Ac)), Nc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Nc = F(hi, (e) => Mc[e]), Pc = M(gi, ji(Mc)), Fc = (e) => {
+}, Pc = I(mi, (e) => Nc[e]), Fc = N(hi, Mi(Nc)), Ic = (e) => {
 	switch (e.senderType) {
-		case "member": return I([Nc, z], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return I([Nc, z], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return L([Pc, z], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return L([Pc, z], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Nc(e.senderType);
+		case "new_member_commit": return Pc(e.senderType);
 	}
-}, Ic = N(Pc, (e) => {
+}, Lc = P(Fc, (e) => {
 	switch (e) {
-		case "member": return A(B, (t) => ({
+		case "member": return j(_i, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return A(B, (t) => ({
+		case "external": return j(_i, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return A(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Lc(e) {
+function Rc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Rc = I([
+var zc = L([
 	z,
 	z,
 	(e) => [4, (t, n) => {
@@ -5262,50 +5262,50 @@ var Rc = I([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), zc = I([
-	V,
-	_i,
-	Dc
+]), Bc = L([
+	B,
+	vi,
+	Oc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Bc(e, t) {
+function Vc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Vc(e, t, n) {
-	let r = Bc(e, n), i = e.hpke.keyLength;
-	return await K(t, "key", r, i, e.kdf);
-}
 async function Hc(e, t, n) {
-	let r = Bc(e, n), i = e.hpke.nonceLength;
-	return await K(t, "nonce", r, i, e.kdf);
+	let r = Vc(e, n), i = e.hpke.keyLength;
+	return await G(t, "key", r, i, e.kdf);
+}
+async function Uc(e, t, n) {
+	let r = Vc(e, n), i = e.hpke.nonceLength;
+	return await G(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Uc = I([Dc, V], (e) => [e.contentType, e.applicationData]), Wc = I([Dc, Vo], (e) => [e.contentType, e.proposal]), Gc = I([Dc, wc], (e) => [e.contentType, e.commit]), Kc = (e) => {
+var Wc = L([Oc, B], (e) => [e.contentType, e.applicationData]), Gc = L([Oc, Ho], (e) => [e.contentType, e.proposal]), Kc = L([Oc, Tc], (e) => [e.contentType, e.commit]), qc = (e) => {
 	switch (e.contentType) {
-		case "application": return Uc(e);
-		case "proposal": return Wc(e);
-		case "commit": return Gc(e);
+		case "application": return Wc(e);
+		case "proposal": return Gc(e);
+		case "commit": return Kc(e);
 	}
-}, qc = A(H, (e) => ({
+}, Jc = j(V, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Jc = A(Xo, (e) => ({
+})), Yc = j(Zo, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Yc = A(Tc, (e) => ({
+})), Xc = j(Ec, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Xc = N(Oc, (e) => {
+})), Zc = P(kc, (e) => {
 	switch (e) {
-		case "application": return qc;
-		case "proposal": return Jc;
-		case "commit": return Yc;
+		case "application": return Jc;
+		case "proposal": return Yc;
+		case "commit": return Xc;
 	}
 });
-function Zc(e, t, n) {
+function Qc(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5314,40 +5314,40 @@ function Zc(e, t, n) {
 		context: n
 	};
 }
-var Qc = I([
-	V,
-	_i,
-	Fc,
-	V,
-	Kc
+var $c = L([
+	B,
+	vi,
+	Ic,
+	B,
+	qc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), $c = j([
-	H,
-	vi,
-	Ic,
-	H,
-	Xc
+]), el = M([
+	V,
+	yi,
+	Lc,
+	V,
+	Zc
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), el = I([
-	$i,
-	Ac,
-	Qc,
+})), tl = L([
+	ea,
+	jc,
+	$c,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return os(e.context);
+			case "new_member_commit": return ss(e.context);
 			case "external":
-			case "new_member_proposal": return mi;
+			case "new_member_proposal": return pi;
 		}
 	}
 ], (e) => [
@@ -5355,42 +5355,42 @@ var Qc = I([
 	e.wireformat,
 	e.content,
 	e
-]), tl = (e) => {
+]), nl = (e) => {
 	switch (e.contentType) {
-		case "commit": return nl(e);
+		case "commit": return rl(e);
 		case "application":
-		case "proposal": return mi;
+		case "proposal": return pi;
 	}
-}, nl = F(V, (e) => e.confirmationTag), rl = I([V, tl], (e) => [e.signature, e]), il = A(H, (e) => ({
+}, rl = I(B, (e) => e.confirmationTag), il = L([B, nl], (e) => [e.signature, e]), al = j(V, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function al(e) {
+function ol(e) {
 	switch (e) {
-		case "commit": return j([H, il], (e, t) => ({
+		case "commit": return M([V, al], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return A(H, (t) => ({
+		case "proposal": return j(V, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function ol(e, t, n, r, i, a) {
-	return Zi(e, "FramedContentTBS", P(el)(Zc(n, t, i)), r.signature, a);
-}
-function sl(e, t, n) {
-	return Xi(e, "FramedContentTBS", P(el)(t), n);
+async function sl(e, t, n, r, i, a) {
+	return Qi(e, "FramedContentTBS", F(tl)(Qc(n, t, i)), r.signature, a);
 }
 function cl(e, t, n) {
+	return Zi(e, "FramedContentTBS", F(tl)(t), n);
+}
+function ll(e, t, n) {
 	return n.mac(e, t);
 }
-function ll(e, t, n, r) {
+function ul(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function ul(e, t, n, r, i, a, o) {
+async function dl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5404,107 +5404,107 @@ async function ul(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await sl(a, s, o);
+	}, c = await cl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var dl = I([
-	Ac,
-	Qc,
-	rl
+var fl = L([
+	jc,
+	$c,
+	il
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-N($c, (e) => A(al(e.contentType), (t) => ({
+P(el, (e) => j(ol(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var fl = I([el, rl], (e) => [e.contentTbs, e.auth]);
-function pl(e, t, n) {
-	return n.mac(e, P(fl)(t));
+var pl = L([tl, il], (e) => [e.contentTbs, e.auth]);
+function ml(e, t, n) {
+	return n.mac(e, F(pl)(t));
 }
-function ml(e, t, n, r) {
-	return r.verifyMac(e, n, P(fl)(t));
+function hl(e, t, n, r) {
+	return r.verifyMac(e, n, F(pl)(t));
 }
-function hl(e, t) {
-	return Di("MLS 1.0 Proposal Reference", P(dl)(e), t);
+function gl(e, t) {
+	return Oi("MLS 1.0 Proposal Reference", F(fl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var gl = I([
-	os,
-	U(Ui),
-	V,
+var _l = L([
+	ss,
+	H(Wi),
+	B,
 	z
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), _l = j([
-	ss,
-	W(Wi),
-	H,
-	B
+]), vl = M([
+	cs,
+	U(Gi),
+	V,
+	_i
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), vl = I([gl, V], (e) => [e, e.signature]), yl = j([_l, H], (e, t) => ({
+})), yl = L([_l, B], (e) => [e, e.signature]), bl = M([vl, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-function bl(e) {
+function xl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Is(t.extensionData, 0);
-		if (e === void 0) throw new D("Could not decode RatchetTree");
+		let e = Ls(t.extensionData, 0);
+		if (e === void 0) throw new O("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function xl(e, t, n) {
-	let r = await Xi(t, "GroupInfoTBS", P(gl)(e), n);
+async function Sl(e, t, n) {
+	let r = await Zi(t, "GroupInfoTBS", F(_l)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Sl(e, t, n) {
-	return Zi(t, "GroupInfoTBS", P(gl)(e), e.signature, n);
+function Cl(e, t, n) {
+	return Qi(t, "GroupInfoTBS", F(_l)(e), e.signature, n);
 }
-async function Cl(e, t, n, r) {
-	let i = await q(await cs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function wl(e, t, n, r) {
+	let i = await K(await ls(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function wl(e, t, n) {
-	return q(await n.extract(e, t), "welcome", n);
+async function Tl(e, t, n) {
+	return K(await n.extract(e, t), "welcome", n);
 }
-async function Tl(e, t, n, r, i) {
-	return K(await q(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function El(e, t, n, r, i) {
+	return G(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function El(e, t, n, r) {
-	let i = await cs(n, e, r, t), a = await q(i, "encryption", r);
-	return [await Dl(i, r), a];
+async function Dl(e, t, n, r) {
+	let i = await ls(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Ol(i, r), a];
 }
-async function Dl(e, t) {
+async function Ol(e, t) {
 	return {
-		initSecret: await q(e, "init", t),
-		senderDataSecret: await q(e, "sender data", t),
-		exporterSecret: await q(e, "exporter", t),
-		externalSecret: await q(e, "external", t),
-		confirmationKey: await q(e, "confirm", t),
-		membershipKey: await q(e, "membership", t),
-		resumptionPsk: await q(e, "resumption", t),
-		epochAuthenticator: await q(e, "authentication", t)
+		initSecret: await K(e, "init", t),
+		senderDataSecret: await K(e, "sender data", t),
+		exporterSecret: await K(e, "exporter", t),
+		externalSecret: await K(e, "external", t),
+		confirmationKey: await K(e, "confirm", t),
+		membershipKey: await K(e, "membership", t),
+		resumptionPsk: await K(e, "resumption", t),
+		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Ol(e, t, n, r, i) {
-	let a = await ls(n, e, t, i), o = await wl(a, r, i), [s, c] = await El(a, r, n, i);
+async function kl(e, t, n, r, i) {
+	let a = await us(n, e, t, i), o = await Tl(a, r, i), [s, c] = await Dl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5513,27 +5513,27 @@ async function Ol(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var kl = I([
-	V,
+var Al = L([
+	B,
 	z,
-	Ci(z, V)
+	wi(z, B)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Al = j([
-	H,
-	B,
-	wi(B, H)
+]), jl = M([
+	V,
+	_i,
+	Ti(_i, V)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), jl = I([kl, kl], (e) => [e.handshake, e.application]), Ml = j([Al, Al], (e, t) => ({
+})), Ml = L([Al, Al], (e) => [e.handshake, e.application]), Nl = M([jl, jl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Nl = U(jl), Pl = W(Ml);
-function Fl(e) {
+})), Pl = H(Ml), Fl = U(Nl);
+function Il(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5542,54 +5542,54 @@ function Fl(e) {
 	}
 	return t;
 }
-function Il(e, t, n) {
-	let r = Array(ys(e)), i = xs(e);
-	return r[i] = t, Rl(r, i, n);
+function Ll(e, t, n) {
+	let r = Array(bs(e)), i = Ss(e);
+	return r[i] = t, zl(r, i, n);
 }
-async function Ll(e, t, n) {
-	let r = await Il(e, t, n);
+async function Rl(e, t, n) {
+	let r = await Ll(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await ql(e, "application", n);
+		let t = await Jl(e, "application", n);
 		return {
-			handshake: await ql(e, "handshake", n),
+			handshake: await Jl(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Rl(e, t, n) {
-	if (_s(t)) return e;
-	let r = Ss(t), i = Cs(t), a = e[t];
-	if (a === void 0) throw new O("Bad node index for secret tree");
-	let o = await K(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await K(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Rl(await Rl(e, r, n), i, n);
-}
 async function zl(e, t, n) {
-	return await $a(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+	if (vs(t)) return e;
+	let r = Cs(t), i = ws(t), a = e[t];
+	if (a === void 0) throw new k("Bad node index for secret tree");
+	let o = await G(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await G(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, zl(await zl(e, r, n), i, n);
 }
 async function Bl(e, t, n) {
-	return await $a(e, "key", t, n.hpke.keyLength, n.kdf);
+	return await eo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Vl(e, t, n, r) {
-	let i = await zl(e, t, r);
-	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new E("Reuse guard or nonce incorrect length");
-	return i;
+async function Vl(e, t, n) {
+	return await eo(e, "key", t, n.hpke.keyLength, n.kdf);
 }
 async function Hl(e, t, n, r) {
-	let i = e[t];
-	if (i === void 0) throw new O("Bad node index for secret tree");
-	return Ul(i, t, Kl(i, n), r.rng.randomBytes(4), e, n, [], r);
+	let i = await Bl(e, t, r);
+	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
+	else throw new D("Reuse guard or nonce incorrect length");
+	return i;
 }
-async function Ul(e, t, n, r, i, a, o, s) {
-	let c = await $a(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Ul(e, t, n, r) {
+	let i = e[t];
+	if (i === void 0) throw new k("Bad node index for secret tree");
+	return Wl(i, t, ql(i, n), r.rng.randomBytes(4), e, n, [], r);
+}
+async function Wl(e, t, n, r, i, a, o, s) {
+	let c = await eo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Wl(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Gl(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Wl(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Gl(n, r, i, c), f = o === "application" ? {
+async function Gl(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await Kl(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5609,126 +5609,126 @@ async function Wl(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Gl(e, t, n, r) {
-	let i = await Bl(e, t, r);
+async function Kl(e, t, n, r) {
+	let i = await Vl(e, t, r);
 	return {
-		nonce: await Vl(e, t, n, r),
+		nonce: await Hl(e, t, n, r),
 		key: i
 	};
 }
-function Kl(e, t) {
+function ql(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function ql(e, t, n) {
+async function Jl(e, t, n) {
 	return {
-		secret: await K(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Jl = I([
-	Ac,
-	Qc,
-	V
+var Yl = L([
+	jc,
+	$c,
+	B
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Yl(e, t, n) {
-	let [r, i] = Jl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Xl(e, t, n) {
+	let [r, i] = Yl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Xl(e, t, n) {
-	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function Zl(e, t, n) {
+	let [r, i] = B(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Zl = I([
-	V,
-	ki(V),
-	U(fo)
+var Ql = L([
+	B,
+	Ai(B),
+	H(po)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), Ql = j([
-	H,
-	Ai(H),
-	W(po)
+]), $l = M([
+	V,
+	ji(V),
+	U(mo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), $l = I([V, uc], (e) => [e.newMember, e.encryptedGroupSecrets]), eu = j([H, dc], (e, t) => ({
+})), eu = L([B, dc], (e) => [e.newMember, e.encryptedGroupSecrets]), tu = M([V, fc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), tu = I([
-	Ii,
-	U($l),
-	V
+})), nu = L([
+	Li,
+	H(eu),
+	B
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), nu = j([
-	Li,
-	W(eu),
-	H
+]), ru = M([
+	Ri,
+	U(tu),
+	V
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function ru(e, t) {
-	return K(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function iu(e, t) {
-	return K(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return G(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function au(e, t, n) {
-	let r = await iu(t, n), i = await ru(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, P(vl)(e));
+function au(e, t) {
+	return G(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function ou(e, t, n, r) {
-	let i = await wl(t, n, r.kdf), a = await iu(i, r), o = await ru(i, r);
-	return yl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function ou(e, t, n) {
+	let r = await au(t, n), i = await iu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, F(yl)(e));
 }
-function su(e, t, n, r) {
-	return is(e, "Welcome", t, P(Zl)(n), r);
+async function su(e, t, n, r) {
+	let i = await Tl(t, n, r.kdf), a = await au(i, r), o = await iu(i, r);
+	return bl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function cu(e, t, n, r) {
-	let i = n.secrets.find((e) => G(e.newMember, t));
-	if (i === void 0) throw new E("No matching secret found");
-	return Ql(await as(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+function cu(e, t, n, r) {
+	return as(e, "Welcome", t, F(Ql)(n), r);
+}
+async function lu(e, t, n, r) {
+	let i = n.secrets.find((e) => W(e.newMember, t));
+	if (i === void 0) throw new D("No matching secret found");
+	return $l(await os(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function lu(e) {
+function uu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function uu(e, t, n, r) {
-	let i = xs(Z(e.length)), a = (await du(e, t, n, r))[i];
-	if (a === void 0) throw new O("Could not find secret for root");
-	return q(a, "path", r);
-}
 async function du(e, t, n, r) {
-	let i = xs(Z(e.length)), a = t, o = { [t]: n };
+	let i = Ss(X(e.length)), a = (await fu(e, t, n, r))[i];
+	if (a === void 0) throw new k("Could not find secret for root");
+	return K(a, "path", r);
+}
+async function fu(e, t, n, r) {
+	let i = Ss(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Ys(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await q(o[a], "path", r), a = t;
+		let t = Xs(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Ci(z, V), wi(B, H);
-function fu(e, t) {
+wi(z, B), Ti(_i, V);
+function pu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5737,18 +5737,18 @@ function fu(e, t) {
 		}
 	};
 }
-function pu(e, t) {
+function mu(e, t) {
 	return {
 		...e,
 		privateKeys: {
 			...e.privateKeys,
-			[X(Y(e.leafIndex))]: t
+			[Y(J(e.leafIndex))]: t
 		}
 	};
 }
-async function mu(e, t, n) {
+async function hu(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await q(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -5757,13 +5757,13 @@ async function mu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var hu = I([Vo, ki(z)], (e) => [e.proposal, e.senderLeafIndex]), gu = j([Xo, Ai(B)], (e, t) => ({
+var gu = L([Ho, Ai(z)], (e) => [e.proposal, e.senderLeafIndex]), _u = M([Zo, ji(_i)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-xi(hu), Si(gu);
-function _u(e, t, n, r) {
-	let i = Fn(e);
+Si(gu), Ci(_u);
+function vu(e, t, n, r) {
+	let i = Pn(e);
 	return {
 		...t,
 		[i]: {
@@ -5773,90 +5773,90 @@ function _u(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var vu = { findPsk(e) {} };
-async function yu(e, t, n, r) {
+var yu = { findPsk(e) {} };
+async function bu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new E("Could not find pskId referenced in proposal");
-		return [await ho(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new D("Could not find pskId referenced in proposal");
+		return [await go(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function bu(e, t, n) {
+function xu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var xu = j([
-	W(R),
-	W(R),
-	W(ra)
+var Su = M([
+	U(gi),
+	U(gi),
+	U(ia)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Su = { async validateCredential(e, t) {
+})), Cu = { async validateCredential(e, t) {
 	return !0;
-} }, Cu = {
+} }, wu = {
 	compareKeyPackages(e, t) {
-		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, wu = {
+}, Tu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Tu = {
+}, Eu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Eu = {
+}, Du = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Du(e, t) {
+function Ou(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Ou = {
-	keyRetentionConfig: wu,
-	lifetimeConfig: Tu,
-	keyPackageEqualityConfig: Cu,
-	paddingConfig: Eu,
-	authService: Su
-}, ku = j([H, fa], (e, t) => ({
+var ku = {
+	keyRetentionConfig: Tu,
+	lifetimeConfig: Eu,
+	keyPackageEqualityConfig: wu,
+	paddingConfig: Du,
+	authService: Cu
+}, Au = M([V, pa], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-N(A(H, (e) => new TextDecoder().decode(e)), (e) => {
+P(j(V, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return di({ kind: "active" });
-		case "suspendedPendingReinit": return A(Oo, (e) => ({
+		case "active": return ui({ kind: "active" });
+		case "suspendedPendingReinit": return j(ko, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return di({ kind: "removedFromGroup" });
-		default: return fi();
+		case "removedFromGroup": return ui({ kind: "removedFromGroup" });
+		default: return di();
 	}
 });
-var Au = I([
-	V,
-	Nl,
-	Fs,
-	V,
-	os
+var ju = L([
+	B,
+	Pl,
+	Is,
+	B,
+	ss
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), ju = j([
-	H,
-	Pl,
-	Is,
-	H,
-	ss
+]), Mu = M([
+	V,
+	Fl,
+	Ls,
+	V,
+	cs
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5864,12 +5864,12 @@ var Au = I([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ti(Au), Ei(ju), Ti(Au);
-function Mu(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Wn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Wn("Cannot send messages after being removed from group");
+Ei(ju), Di(Mu), Ei(ju);
+function Nu(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Un("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Un("Cannot send messages after being removed from group");
 }
-var Nu = {
+var Pu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5878,149 +5878,149 @@ var Nu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Pu(e) {
+function Fu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Fu(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new E("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new E("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new E("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new E("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== vs(J(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => qi(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(P(fo)(t.proposal.psk.preSharedKeyId), P(fo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new E("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Pu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Iu(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new D("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new D("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new D("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new D("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== ys(q(i)))))) return new D("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => Ji(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new D("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => W(F(po)(t.proposal.psk.preSharedKeyId), F(po)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new D("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new D("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Fu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = xu(s.extensionData, 0);
-		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Lu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
-		if (!e.add.every((e) => Lu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
+		let t = Su(s.extensionData, 0);
+		if (t === void 0) return new O("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Ru(t[0], e.leaf.capabilities))) return new D("Not all members support required capabilities");
+		if (!e.add.every((e) => Ru(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new D("Commit contains add proposals of member without required capabilities");
 	}
-	return await Iu(o, i);
+	return await Lu(o, i);
 }
-async function Iu(e, t) {
+async function Lu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = ku(e.extensionData, 0);
-		if (n === void 0) return new D("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new E("Could not validate external credential");
+		let n = Au(e.extensionData, 0);
+		if (n === void 0) return new O("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new D("Could not validate external credential");
 	}
 }
-function Lu(e, t) {
+function Ru(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Ru(e, t, n, r, i, a) {
+async function zu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = J(i);
+		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!_s(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let e = Fn(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new E("hpke keys not unique");
+			if (!vs(u)) return new D("Received Ratchet Tree is not structurally sound");
+			let e = Pn(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new D("hpke keys not unique");
 			o.add(e);
-			let i = Fn(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new E("signature keys not unique");
+			let i = Pn(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new D("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Hu(l.leaf, t, !1, n, r, a.signature) : await zu(l.leaf, vs(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Uu(l.leaf, t, !1, n, r, a.signature) : await Bu(l.leaf, ys(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (_s(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let t = Fn(l.parent.hpkePublicKey);
-			if (o.has(t)) return new E("hpke keys not unique");
+			if (vs(u)) return new D("Received Ratchet Tree is not structurally sound");
+			let t = Pn(l.parent.hpkePublicKey);
+			if (o.has(t)) return new D("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = Y(t), r = Es(X(n), Z(e.length));
-				if (e[X(n)]?.nodeType !== "leaf" || !r.includes(J(i))) return new E("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(J(i)))) {
+				let n = J(t), r = Ds(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new D("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new O("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new E("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new k("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new D("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new E("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new D("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await oc(e, a.hash)) return new Gn("Unable to verify parent hash");
-	if (!G(i, await nc(e, a.hash))) return new E("Unable to verify tree hash");
+	if (!await sc(e, a.hash)) return new Wn("Unable to verify parent hash");
+	if (!W(i, await rc(e, a.hash))) return new D("Unable to verify tree hash");
 }
-async function zu(e, t, n, r, i) {
-	if (!await Ua(e, n.groupId, t, i)) return new Gn("Could not verify leaf node signature");
-	let a = await Vu(e, n, r);
+async function Bu(e, t, n, r, i) {
+	if (!await Wa(e, n.groupId, t, i)) return new Wn("Could not verify leaf node signature");
+	let a = await Hu(e, n, r);
 	if (a !== void 0) return a;
 }
-function Bu(e) {
+function Vu(e) {
 	if (e !== void 0) throw e;
 }
-async function Vu(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new E("Could not validate credential");
+async function Hu(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new D("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = xu(r.extensionData, 0);
-		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!Lu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
+		let t = Su(r.extensionData, 0);
+		if (t === void 0) return new O("Could not decode required_capabilities");
+		if (!Ru(t[0], e.capabilities)) return new D("LeafNode does not support required capabilities");
 	}
-	if (!qi(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
+	if (!Ji(e.extensions, e.capabilities)) return new D("LeafNode contains extension not listed in capabilities");
 }
-async function Hu(e, t, n, r, i, a) {
-	if (!await Wa(e, a)) return new Gn("Could not verify leaf node signature");
+async function Uu(e, t, n, r, i, a) {
+	if (!await Ga(e, a)) return new Wn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new E("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new D("Current time not within Lifetime");
 	}
-	let o = await Vu(e, t, i);
+	let o = await Hu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Uu(e, t, n) {
+async function Wu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new E("LeafNode has credential that is not supported by member of the group");
-		let e = Fn(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new E("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new D("LeafNode has credential that is not supported by member of the group");
+		let e = Pn(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new D("hpke keys not unique");
 		r.add(e);
-		let s = Fn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== vs(J(a))) return new E("signature keys not unique");
+		let s = Pn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== ys(q(a))) return new D("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Fn(o.parent.hpkePublicKey);
-		if (r.has(e)) return new E("hpke keys not unique");
+		let e = Pn(o.parent.hpkePublicKey);
+		if (r.has(e)) return new D("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Wu(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new E("Invalid CipherSuite");
-	if (e.version !== t.version) return new E("Invalid mls version");
-	let s = await Uu(n, e.leafNode);
+async function Gu(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new D("Invalid CipherSuite");
+	if (e.version !== t.version) return new D("Invalid mls version");
+	let s = await Wu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Hu(e.leafNode, t, r, i, a, o);
+	let c = await Uu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Xa(e, o)) return new Gn("Invalid keypackage signature");
-	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new E("Cannot have identicial init and encryption keys");
+	if (!await Za(e, o)) return new Wn("Invalid keypackage signature");
+	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new D("Cannot have identicial init and encryption keys");
 }
-function Gu(e, t, n) {
-	if (e.length !== 1) return new E("Reinit proposal needs to be commited by itself");
-	if (Qi[t.version] < Qi[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
+function Ku(e, t, n) {
+	if (e.length !== 1) return new D("Reinit proposal needs to be commited by itself");
+	if ($i[t.version] < $i[n.version]) return new D("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function Ku(e) {
-	if (e.external_init.length > 1) return new E("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new E("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new E("Invalid proposals");
+function qu(e) {
+	if (e.external_init.length > 1) return new D("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new D("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new D("Invalid proposals");
 }
-function qu(e, t) {
-	if (t[X(Y(e.removed))] === void 0) return new E("Tried to remove empty leaf node");
+function Ju(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new D("Tried to remove empty leaf node");
 }
-async function Ju(e, t, n, r, i, a) {
+async function Yu(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Fn(r.reference)];
-		if (i === void 0) throw new E("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[Pn(r.reference)];
+		if (i === void 0) throw new D("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -6029,10 +6029,10 @@ async function Ju(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Nu), c = new Uint8Array(a.kdf.size);
+	}, Pu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Bu(Ku(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Hs(e, Y(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await yu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Vu(qu(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Us(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await bu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6040,8 +6040,8 @@ async function Ju(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await ed(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: vs(Rs(t))
+				externalInitSecret: await td(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: ys(zs(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6050,7 +6050,7 @@ async function Ju(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Bu(Gu(o, t, e.groupContext)), {
+			return Vu(Ku(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6063,8 +6063,8 @@ async function Ju(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Bu(await Fu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Pu(s.group_context_extensions), [l, u] = await td(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await yu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[X(Y(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Vu(await Iu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Fu(s.group_context_extensions), [l, u] = await nd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await bu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6080,14 +6080,14 @@ async function Ju(e, t, n, r, i, a) {
 		};
 	}
 }
-function Yu(e, t) {
+function Xu(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Fn(n.pskId)];
-		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[Pn(n.pskId)];
+		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Xu(e, t, n, r, i, a, o) {
-	let s = await Yl(await Xl(e.confirmedTranscriptHash, a, o), {
+async function Zu(e, t, n, r, i, a, o) {
+	let s = await Xl(await Zl(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6099,61 +6099,61 @@ async function Xu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Zu(e, t, n, r, i, a, o, s = Ou) {
-	return (await Qu(e, t, n, r, i, a, o, s))[0];
+async function Qu(e, t, n, r, i, a, o, s = ku) {
+	return (await $u(e, t, n, r, i, a, o, s))[0];
 }
-async function Qu(e, t, n, r, i, a, o, s = Ou) {
-	let c = await Za(t, i.hash), l = await cu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new D("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await yu(l.psks, r, i, u), p = await ou(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new D("Could not decode group info");
+async function $u(e, t, n, r, i, a, o, s = ku) {
+	let c = await Qa(t, i.hash), l = await lu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new O("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await bu(l.psks, r, i, u), p = await su(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new O("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new E("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new E("Epoch mismatch");
-		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new E("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new E("Resumption must be started at epoch 1");
+		if (o === void 0) throw new D("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new D("Epoch mismatch");
+		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new D("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new D("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new E("Found reinit psk but no old suspended clientState");
-			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new E("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new E("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new E("Ciphersuite mismatch");
-			if (!Ki(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new D("Found reinit psk but no old suspended clientState");
+			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new D("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new D("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new D("Ciphersuite mismatch");
+			if (!qi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new D("Extensions mismatch");
 		}
 	}
-	if (!qi(p.groupContext.extensions, t.leafNode.capabilities)) throw new Wn("client does not support every extension in the GroupContext");
-	let h = bl(p) ?? a;
-	if (h === void 0) throw new Wn("No RatchetTree passed and no ratchet_tree extension");
-	let g = h[X(Y(p.signer))];
-	if (g === void 0) throw new E("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new E("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new E("Could not validate credential");
-	if (!await Sl(p, g.leaf.signaturePublicKey, i.signature)) throw new Gn("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new E("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Bu(await Ru(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = Xs(h, t.leafNode);
-	if (ee === void 0) throw new E("Could not find own leaf when processing welcome");
-	let te = {
-		leafIndex: ee,
-		privateKeys: { [X(ee)]: n.hpkePrivateKey }
-	}, ne = Sc(h, ee, Y(p.signer)), re = l.pathSecret === void 0 ? te : fu(await mu(await du(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await El(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Cl(p, l.joinerSecret, d, i)) throw new Gn("Could not verify confirmation tag");
-	let oe = await Ll(Z(h.length), ae, i.kdf);
-	return Rn(ae), Rn(l.joinerSecret), [{
+	if (!Ji(p.groupContext.extensions, t.leafNode.capabilities)) throw new Un("client does not support every extension in the GroupContext");
+	let h = xl(p) ?? a;
+	if (h === void 0) throw new Un("No RatchetTree passed and no ratchet_tree extension");
+	let g = h[Y(J(p.signer))];
+	if (g === void 0) throw new D("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new D("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new D("Could not validate credential");
+	if (!await Cl(p, g.leaf.signaturePublicKey, i.signature)) throw new Wn("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new D("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Vu(await zu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let _ = Zs(h, t.leafNode);
+	if (_ === void 0) throw new D("Could not find own leaf when processing welcome");
+	let ee = {
+		leafIndex: _,
+		privateKeys: { [Y(_)]: n.hpkePrivateKey }
+	}, te = Cc(h, _, J(p.signer)), ne = l.pathSecret === void 0 ? ee : pu(await hu(await fu(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await Dl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await wl(p, l.joinerSecret, d, i)) throw new Wn("Could not verify confirmation tag");
+	let ae = await Rl(X(h.length), ie, i.kdf);
+	return Ln(ie), Ln(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
-		privatePath: re,
+		privatePath: ne,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: ie,
-		secretTree: oe,
+		keySchedule: re,
+		secretTree: ae,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function $u(e, t, n, r, i, a = Ou) {
+async function ed(e, t, n, r, i, a = ku) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6164,14 +6164,14 @@ async function $u(e, t, n, r, i, a = Ou) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await nc(o, i.hash),
+		treeHash: await rc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Bu(await Iu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Dl(u, i.kdf), f = await cl(d.confirmationKey, c, i.hash), p = await Ll(1, await q(u, "encryption", i.kdf), i.kdf);
-	return Rn(u), {
+	Vu(await Lu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Ol(u, i.kdf), f = await ll(d.confirmationKey, c, i.hash), p = await Rl(1, await K(u, "encryption", i.kdf), i.kdf);
+	return Ln(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6185,53 +6185,53 @@ async function $u(e, t, n, r, i, a = Ou) {
 		clientConfig: a
 	};
 }
-async function ed(e, t, n) {
+async function td(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function td(e, t, n, r, i, a, o) {
+async function nd(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new O("No sender index found for update proposal");
-		return Bu(await zu(a.update.leafNode, r, n, i, o)), Bu(await Uu(e, a.update.leafNode, r)), Vs(await t, a.update.leafNode, Y(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Bu(qu(n.remove, e)), Hs(t, Y(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Bu(await Wu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Bs(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [vs(d), s.add.keyPackage]]];
+		if (r === void 0) throw new k("No sender index found for update proposal");
+		return Vu(await Bu(a.update.leafNode, r, n, i, o)), Vu(await Wu(e, a.update.leafNode, r)), Hs(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Vu(Ju(n.remove, e)), Us(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Vu(await Gu(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Vs(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [ys(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function nd(e, t, n, r) {
-	let i = await hl(t, r);
+async function rd(e, t, n, r) {
+	let i = await gl(t, r);
 	return {
 		...e,
-		unappliedProposals: _u(i, e.unappliedProposals, n, Lc(t.content.sender))
+		unappliedProposals: vu(i, e.unappliedProposals, n, Rc(t.content.sender))
 	};
 }
-function rd(e) {
-	let t = bu(e.historicalReceiverData, e.groupContext.epoch, {
+function id(e) {
+	let t = xu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? id(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ad(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function id(e, t) {
+function ad(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Fl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Il(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var ad = I([
-	V,
-	_i,
-	Dc,
-	V,
-	V,
-	V
+var od = L([
+	B,
+	vi,
+	Oc,
+	B,
+	B,
+	B
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -6239,13 +6239,13 @@ var ad = I([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), od = j([
-	H,
-	vi,
-	Oc,
-	H,
-	H,
-	H
+]), sd = M([
+	V,
+	yi,
+	kc,
+	V,
+	V,
+	V
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -6253,50 +6253,50 @@ var ad = I([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), sd = I([
-	V,
-	_i,
-	Dc,
-	V
+})), cd = L([
+	B,
+	vi,
+	Oc,
+	B
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType,
 	e.authenticatedData
 ]);
-function cd(e) {
+function ld(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return dd(I([V, rl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return dd(I([Vo, rl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return dd(I([wc, rl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return fd(L([B, il], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return fd(L([Ho, il], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return fd(L([Tc, il], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function ld(e) {
-	return P(cd(e));
+function ud(e) {
+	return F(ld(e));
 }
-async function ud(e, t, n, r, i) {
-	let a = await Vc(i, e, r), o = await Hc(i, e, r);
-	return await i.hpke.encryptAead(a, o, P(zc)(n), P(Rc)(t));
+async function dd(e, t, n, r, i) {
+	let a = await Hc(i, e, r), o = await Uc(i, e, r);
+	return await i.hpke.encryptAead(a, o, F(Bc)(n), F(zc)(t));
 }
-function dd(e, t) {
+function fd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Du(r, t), (e, t) => {
+		return [r + Ou(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function fd(e, t, n, r, i, a, o, s) {
-	if (r[X(Y(a))] === void 0) throw new O("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Hl(r, X(Y(a)), i.contentType, s), m = {
+async function pd(e, t, n, r, i, a, o, s) {
+	if (r[Y(J(a))] === void 0) throw new k("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Ul(r, Y(J(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, P(sd)(m), ld(o)(i)), g = await ud(e, {
+	}, h = await s.hpke.encryptAead(f, d, F(cd)(m), ud(o)(i)), g = await dd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6319,70 +6319,70 @@ async function fd(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var pd = (e) => {
+var md = (e) => {
 	switch (e.senderType) {
-		case "member": return V(e.membershipTag);
+		case "member": return B(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return mi;
+		case "new_member_commit": return pi;
 	}
 };
-function md(e) {
+function hd(e) {
 	switch (e) {
-		case "member": return A(H, (t) => ({
+		case "member": return j(V, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return di({ senderType: e });
+		case "new_member_commit": return ui({ senderType: e });
 	}
 }
-var hd = I([
-	Qc,
-	rl,
-	pd
+var gd = L([
+	$c,
+	il,
+	md
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), gd = N($c, (e) => j([al(e.contentType), md(e.sender.senderType)], (t, n) => ({
+]), _d = P(el, (e) => M([ol(e.contentType), hd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function _d(e, t, n) {
+function vd(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Zs(e, Y(n.sender.leafIndex));
+		case "member": return Qs(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = vd(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new E("Received external but no external_sender extension");
+			let e = yd(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new D("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new E("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new E("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new D("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new D("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new E("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new E("Commit contains no update path");
+			if (n.contentType !== "commit") throw new D("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new D("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function vd(e, t) {
+function yd(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = ku(n.extensionData, 0);
-		if (e === void 0) throw new D("Could not decode ExternalSender");
+		let e = Au(n.extensionData, 0);
+		if (e === void 0) throw new O("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function yd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Wn("Can't make an application message public");
+async function bd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Un("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await pl(e, {
-			contentTbs: Zc(n.content, "mls_public_message", t),
+		let i = await ml(e, {
+			contentTbs: Qc(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6398,13 +6398,13 @@ async function yd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function bd(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Wn("Can't make an application message public");
-	if (r.senderType === "member" && !await ml(e, {
-		contentTbs: Zc(r.content, "mls_public_message", t),
+async function xd(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Un("Can't make an application message public");
+	if (r.senderType === "member" && !await hl(e, {
+		contentTbs: Qc(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Gn("Could not verify membership");
-	if (!await ol(a === void 0 ? _d(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Gn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Wn("Could not verify membership");
+	if (!await sl(a === void 0 ? vd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Wn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6412,104 +6412,104 @@ async function bd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function xd(e, t) {
-	let { state: n, pskIndex: r = Yu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Mu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Sd(n, o), f = await Ju(n, d, Y(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Wn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => X(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await gc(f.tree, Y(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function Sd(e, t) {
+	let { state: n, pskIndex: r = Xu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Nu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Cd(n, o), f = await Yu(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Un("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await _c(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
 		void 0
-	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
+	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
 		...n.groupContext,
-		extensions: ne
-	}, ie = fu(te === void 0 ? n.privatePath : pu(n.privatePath, await i.hpke.exportPrivateKey(te)), await mu(lu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await uu(h, J(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await ul(n.groupContext, u, {
+		extensions: te
+	}, re = pu(ee === void 0 ? n.privatePath : mu(n.privatePath, await i.hpke.exportPrivateKey(ee)), await hu(uu(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await du(h, q(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await dl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await Xu(re, u, ce, se, await nc(h, i.hash), n.confirmationTag, i.hash), ue = await Ol(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await cl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Dd(a, n, c, ce, {
-		contentType: ce.contentType,
-		signature: se,
-		confirmationTag: de
-	}, i), he = await Cd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), ce = await Zu(ne, u, se, oe, await rc(h, i.hash), n.confirmationTag, i.hash), le = await kl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await ll(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Od(a, n, c, se, {
+		contentType: se.contentType,
+		signature: oe,
+		confirmationTag: ue
+	}, i), me = await wd(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = rd(n), ye = {
-		groupContext: le,
+	}, [ge, _e] = id(n), ve = {
+		groupContext: ce,
 		ratchetTree: h,
-		secretTree: await Ll(Z(h.length), ue.encryptionSecret, i.kdf),
-		keySchedule: ue.keySchedule,
-		privatePath: ie,
+		secretTree: await Rl(X(h.length), le.encryptionSecret, i.kdf),
+		keySchedule: le.keySchedule,
+		privatePath: re,
 		unappliedProposals: {},
-		historicalReceiverData: _e,
-		confirmationTag: de,
+		historicalReceiverData: ge,
+		confirmationTag: ue,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: ge,
+		groupActiveState: he,
 		clientConfig: n.clientConfig
 	};
-	return Rn(oe), Rn(ue.encryptionSecret), Rn(ue.joinerSecret), {
-		newState: ye,
-		welcome: he,
-		commit: fe,
+	return Ln(ae), Ln(le.encryptionSecret), Ln(le.joinerSecret), {
+		newState: ve,
+		welcome: me,
+		commit: de,
 		consumed: [
-			...me,
-			...ve,
+			...pe,
+			..._e,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function Sd(e, t) {
+function Cd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: In(e)
+		reference: Fn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function Cd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await au(e ? await Ed(t, n, r, i, l, a) : await Td(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => wd(i, e, r, c, a, t, u, o, s))) : [];
+async function wd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await ou(e ? await Dd(t, n, r, i, l, a) : await Ed(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Td(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function wd(e, t, n, r, i, a, o, s, c) {
-	let l = Sc(e, t, Y(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await su(await i.hpke.importPublicKey(a.initKey), o, {
+async function Td(e, t, n, r, i, a, o, s, c) {
+	let l = Cc(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await cu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Za(a, i.hash),
+		newMember: await Qa(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Td(e, t, n, r, i) {
-	return xl({
+async function Ed(e, t, n, r, i) {
+	return Sl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Ed(e, t, n, r, i, a) {
-	let o = P(Fs)(r);
-	return await Td(e, t, n, [...i, {
+async function Dd(e, t, n, r, i, a) {
+	let o = F(Is)(r);
+	return await Ed(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Dd(e, t, n, r, i, a) {
+async function Od(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6519,13 +6519,13 @@ async function Dd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await yd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await bd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await fd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await pd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6540,67 +6540,67 @@ async function Dd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Od(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Cc(e, Y(t.leafIndex), n, i);
-	for (let [e, n] of kd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function kd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = wc(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Ad(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await as(i, "UpdatePathNode", P(os)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await os(i, "UpdatePathNode", F(ss)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new O("No overlap between provided private keys and update path");
+	throw new k("No overlap between provided private keys and update path");
 }
-function kd(e, t) {
+function Ad(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Ad = I([Ac, hd], (e) => [e.wireformat, e.publicMessage]), jd = I([Ac, tu], (e) => [e.wireformat, e.welcome]), Md = I([Ac, ad], (e) => [e.wireformat, e.privateMessage]), Nd = I([Ac, vl], (e) => [e.wireformat, e.groupInfo]), Pd = I([Ac, qa], (e) => [e.wireformat, e.keyPackage]), Fd = (e) => {
+var jd = L([jc, gd], (e) => [e.wireformat, e.publicMessage]), Md = L([jc, nu], (e) => [e.wireformat, e.welcome]), Nd = L([jc, od], (e) => [e.wireformat, e.privateMessage]), Pd = L([jc, yl], (e) => [e.wireformat, e.groupInfo]), Fd = L([jc, Ja], (e) => [e.wireformat, e.keyPackage]), Id = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Ad(e);
-		case "mls_welcome": return jd(e);
-		case "mls_private_message": return Md(e);
-		case "mls_group_info": return Nd(e);
-		case "mls_key_package": return Pd(e);
+		case "mls_public_message": return jd(e);
+		case "mls_welcome": return Md(e);
+		case "mls_private_message": return Nd(e);
+		case "mls_group_info": return Pd(e);
+		case "mls_key_package": return Fd(e);
 	}
-}, Id = N(jc, (e) => {
+}, Ld = P(Mc, (e) => {
 	switch (e) {
-		case "mls_public_message": return A(gd, (t) => ({
+		case "mls_public_message": return j(_d, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return A(nu, (t) => ({
+		case "mls_welcome": return j(ru, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return A(od, (t) => ({
+		case "mls_private_message": return j(sd, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return A(yl, (t) => ({
+		case "mls_group_info": return j(bl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return A(Ja, (t) => ({
+		case "mls_key_package": return j(Ya, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Ld = P(I([$i, Fd], (e) => [e.version, e])), Rd = j([ea, Id], (e, t) => ({
+}), Rd = F(L([ea, Id], (e) => [e.version, e])), zd = M([ta, Ld], (e, t) => ({
 	...t,
 	version: e
-})), zd = () => "accept";
+})), Bd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Bd(e, t, n, r, i = zd) {
-	if (t.content.epoch < e.groupContext.epoch) throw new E("Cannot process message, epoch too old");
-	let a = await bd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function Vd(e, t, n, r, i = Bd) {
+	if (t.content.epoch < e.groupContext.epoch) throw new D("Cannot process message, epoch too old");
+	let a = await xd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Lc(a.content.sender)
+				senderLeafIndex: Rc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6608,16 +6608,16 @@ async function Bd(e, t, n, r, i = zd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await nd(e, a, a.content.proposal, r.hash),
+			newState: await rd(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Vd(e, a, "mls_public_message", n, i, r);
+	return Hd(e, a, "mls_public_message", n, i, r);
 }
-async function Vd(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new E("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? Y(t.content.sender.leafIndex) : void 0, s = await Ju(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function Hd(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new D("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Yu(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6629,10 +6629,10 @@ async function Vd(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new E("Cannot verify commit leaf node because no commiter leaf index found");
-		Bu(await zu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Bu(await Uu(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new D("Cannot verify commit leaf node because no commiter leaf index found");
+		Vu(await Bu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Vu(await Wu(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new E("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new D("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -6646,43 +6646,43 @@ async function Vd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Hd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => X(Y(e[0]))) : [Ls(s.tree) ?? J(s.tree.length + 1)], a.kdf), p = await nc(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new E("Received content as commit, but not auth");
-	let m = await Xu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ol(h, d, m, s.pskSecret, a.kdf);
-	if (!await ll(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Gn("Could not verify confirmation tag");
-	let ee = await Ll(Z(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Ud(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Rs(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await rc(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new D("Received content as commit, but not auth");
+	let m = await Zu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kl(h, d, m, s.pskSecret, a.kdf);
+	if (!await ul(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Wn("Could not verify confirmation tag");
+	let _ = await Rl(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
-		reinit: te
-	}, [re, ie] = rd(e);
-	Rn(d), Rn(g.joinerSecret), Rn(g.encryptionSecret);
-	let ae = [...ie, h];
+		reinit: ee
+	}, [ne, re] = id(e);
+	Ln(d), Ln(g.joinerSecret), Ln(g.encryptionSecret);
+	let ie = [...re, h];
 	return {
 		newState: {
 			...e,
-			secretTree: ee,
+			secretTree: _,
 			ratchetTree: f,
 			privatePath: u,
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: re,
+			historicalReceiverData: ne,
 			unappliedProposals: {},
-			groupActiveState: ne
+			groupActiveState: te
 		},
 		actionTaken: c,
-		consumed: ae
+		consumed: ie
 	};
 }
-async function Hd(e, t, n, r, i, a, o, s) {
+async function Ud(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await xc(n, Y(t.leafIndex), e, r.hash), [c, l] = await Ud(s, i, Y(t.leafIndex), {
+		let s = await Sc(n, J(t.leafIndex), e, r.hash), [c, l] = await Wd(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await nc(s, r.hash),
+			treeHash: await rc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6692,9 +6692,9 @@ async function Hd(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Bs(n, e.leafNode), c = vs(s), l = await xc(t, c, e, r.hash, !0), [u, d] = await Ud(l, i, c, {
+		let [t, s] = Vs(n, e.leafNode), c = ys(s), l = await Sc(t, c, e, r.hash, !0), [u, d] = await Wd(l, i, c, {
 			...a,
-			treeHash: await nc(l, r.hash),
+			treeHash: await rc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6704,26 +6704,26 @@ async function Hd(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Ud(e, t, n, r, i, a, o) {
-	let s = await Od(e, t.privatePath, n, r, i, a, o), c = await du(e, J(s.nodeIndex), s.pathSecret, o.kdf), l = fu(t.privatePath, await mu(c, t.privatePath.leafIndex, o)), u = c[xs(Z(e.length))];
-	if (u === void 0) throw new O("Could not find secret for root");
-	return [l, await q(u, "path", o.kdf)];
+async function Wd(e, t, n, r, i, a, o) {
+	let s = await kd(e, t.privatePath, n, r, i, a, o), c = await fu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = pu(t.privatePath, await hu(c, t.privatePath.leafIndex, o)), u = c[Ss(X(e.length))];
+	if (u === void 0) throw new k("Could not find secret for root");
+	return [l, await K(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Wd = (e) => new Uint8Array(Ld(e));
-function Gd(e, t) {
-	let [n, r] = Rd(e, 0) ?? [];
+var Gd = (e) => new Uint8Array(Rd(e));
+function Kd(e, t) {
+	let [n, r] = zd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function Kd({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function qd({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var qd = class e {
+var Jd = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6738,14 +6738,14 @@ var qd = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...Kd(e.leaf)
+			...qd(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [Be((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [ze((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Tl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await El(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6753,8 +6753,8 @@ var qd = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Gd(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await xd({
+			add: { keyPackage: Kd(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await Sd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6763,8 +6763,8 @@ var qd = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Wd(i),
-			welcome: a ? Wd({
+			commit: Gd(i),
+			welcome: a ? Gd({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6773,101 +6773,101 @@ var qd = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = Gd(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = Kd(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(r.epoch) !== this.epoch || !Re(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(r.epoch) !== this.epoch || !S(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Bd(this.state, n, vu, this.suite);
+		let { newState: i } = await Vd(this.state, n, yu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
-		if (!s || !c || !Re(s.credential, c.credential) || !Re(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
+		if (!s || !c || !S(s.credential, c.credential) || !S(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
 		return o;
 	}
 	erase() {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function Jd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Xa(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function Yd(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Za(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), Kd(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), qd(e.leafNode);
 }
-async function Yd(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await Qa({
+async function Xd(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await $a({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Yn],
+		ciphersuites: [Jn],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, va, [], t, e);
+	}, ya, [], t, e);
 	return {
-		keyPackage: Wd({
+		keyPackage: Gd({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new qd(await $u(t, r, i, [], e), e),
-		join: async (t) => new qd(await Zu(Gd(t, "mls_welcome").welcome, r, i, vu, e), e),
-		renew: () => Yd(e, t, n)
+		createGroup: async (t) => new Jd(await ed(t, r, i, [], e), e),
+		join: async (t) => new Jd(await Qu(Kd(t, "mls_welcome").welcome, r, i, yu, e), e),
+		renew: () => Xd(e, t, n)
 	};
 }
-async function Xd() {
-	let e = await er();
+async function Zd() {
+	let e = await $n();
 	return {
-		newApplicant: async (t) => Yd(e, await e.signature.keygen(), t),
-		inspect: async (t) => Jd(Gd(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => Xd(e, await e.signature.keygen(), t),
+		inspect: async (t) => Yd(Kd(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Zd;
-function Qd() {
-	return Zd ??= $d().catch((e) => (_("e2ee unsupported", String(e)), Zd = void 0, null)), Zd;
+var Qd;
+function $d() {
+	return Qd ??= ef().catch((e) => (v("e2ee unsupported", String(e)), Qd = void 0, null)), Qd;
 }
-async function $d() {
+async function ef() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Xd();
-		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), oi()]);
+		let e = await Zd();
+		return await e.inspect((await e.newApplicant(async () => y("self-test"))).keyPackage), e;
+	})(), ai()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: ai
+		createFrames: ii
 	};
 }
 // src/signaling.ts
-var ef = /* @__PURE__ */ new Map([
-	[Ir.takenOver, "replaced"],
-	[Ir.violation, "refused"],
-	[Ir.removed, "removed"],
-	[Ir.expired, "expired"],
-	[Ir.goingAway, "expired"]
-]), tf = 6e3, nf = [1500, 3500], rf = 3e3, af = 2e3, of = 2e3, sf = 1e3, cf = [0, 100], lf = 64, uf = [
+var tf = /* @__PURE__ */ new Map([
+	[Fr.takenOver, "replaced"],
+	[Fr.violation, "refused"],
+	[Fr.removed, "removed"],
+	[Fr.expired, "expired"],
+	[Fr.goingAway, "expired"]
+]), nf = 6e3, rf = [1500, 3500], af = 3e3, of = 2e3, sf = 2e3, cf = 1e3, lf = [0, 100], uf = 64, df = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], df = /* @__PURE__ */ new Set([
+], ff = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), ff = [1012, Ir.moved];
-function pf(e, t) {
-	let n = uf[Math.min(e, uf.length - 1)] ?? 0;
+]), pf = [1012, Fr.moved];
+function mf(e, t) {
+	let n = df[Math.min(e, df.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function mf(e, t) {
-	let n = cf[e];
-	return n === void 0 ? pf(e - cf.length, t) : Math.round(n * (.5 + t()));
+function hf(e, t) {
+	let n = lf[e];
+	return n === void 0 ? mf(e - lf.length, t) : Math.round(n * (.5 + t()));
 }
-function hf(e) {
-	return e.retryAfterMs > 0 || df.has(e.code);
+function gf(e) {
+	return e.retryAfterMs > 0 || ff.has(e.code);
 }
-var gf = class {
+var _f = class {
 	url;
 	handler;
 	random;
@@ -6916,7 +6916,7 @@ var gf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", ff.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", pf.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -6926,7 +6926,7 @@ var gf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= lf) {
+			if (this.pending.size >= uf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6942,7 +6942,7 @@ var gf = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(rf);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(af);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -6969,21 +6969,21 @@ var gf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Pr);
+			t = new WebSocket(this.url, Nr);
 		} catch {
 			e.failed(0);
 			return;
 		}
 		this.socket = t;
 		let n = (t, n) => {
-			_("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+			v("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		}, r = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && nf[this.timeouts] || tf), t.onopen = () => {
-			r(tf), e.opened(t);
+		r(this.state === "resuming" && rf[this.timeouts] || nf), t.onopen = () => {
+			r(nf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7003,14 +7003,14 @@ var gf = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = ef.get(e);
+		let t = tf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > sf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > cf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, mf(this.attempt++, this.random));
+		let n = Math.max(e, hf(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7022,12 +7022,12 @@ var gf = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), v("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), hf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						v("resume refused", e.code), this.detach(1e3), gf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7039,7 +7039,7 @@ var gf = class {
 				}));
 			},
 			failed: (e) => {
-				let t = ef.get(e);
+				let t = tf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7078,8 +7078,8 @@ var gf = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(of), this.watchRequests();
-		}, af));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(sf), this.watchRequests();
+		}, of));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7105,7 +7105,7 @@ var gf = class {
 		};
 		i();
 	}
-}, _f = 1e4, vf = 4e3, yf = 100, bf = class {
+}, vf = 1e4, yf = 4e3, bf = 100, xf = class {
 	url;
 	name;
 	hooks;
@@ -7143,7 +7143,7 @@ var gf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Pr);
+		let t = new WebSocket(this.url, Nr);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7153,7 +7153,7 @@ var gf = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), vf), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), yf), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7162,17 +7162,17 @@ var gf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, _f);
+		}, vf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (v("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!hf(e) || this.tries >= yf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, mf(this.tries++, Math.random)));
+			if (!gf(e) || this.tries >= bf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, hf(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7183,21 +7183,21 @@ var gf = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, xf = {
+}, Sf = {
 	width: 1280,
 	height: 720
-}, Sf = [
+}, Cf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Cf(e) {
+function wf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function wf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : xf, o = Math.min(t, Sf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Tf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Sf, o = Math.min(t, Cf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Cf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = wf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7207,7 +7207,7 @@ function wf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Tf = 1e3, Ef = class {
+var Ef = 1e3, Df = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7236,15 +7236,15 @@ var Tf = 1e3, Ef = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Tf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Ef));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (v("server address changed", this.current), this.moved());
 	}
-}, Df = class {
+}, Of = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7261,11 +7261,11 @@ var Tf = 1e3, Ef = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && ii
-		}), this.serverAddress = new Ef(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && ri
+		}), this.serverAddress = new Df(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), v("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			v("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -7323,7 +7323,7 @@ var Tf = 1e3, Ef = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = wf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Tf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7333,14 +7333,14 @@ var Tf = 1e3, Ef = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			_("setParameters refused", String(e));
+			v("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Of = 12e3, kf = 5e3, Af = 6, jf = class {
+}, kf = 12e3, Af = 5e3, jf = 6, Mf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7354,7 +7354,7 @@ var Tf = 1e3, Ef = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Of);
+				this.wasConnected || this.later(kf);
 				break;
 			case "connected":
 			case "completed":
@@ -7377,26 +7377,26 @@ var Tf = 1e3, Ef = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(kf);
+		this.asking || this.stopped || (this.asking = !0, v("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(Af);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Af ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > jf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Mf = {
+}, Nf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Nf = 200, Pf = 1e3, Ff = 16;
-function If(e, t) {
+}, Pf = 200, Ff = 1e3, If = 16;
+function Lf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Mf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Nf);
 	return n;
 }
-var Lf = class {
+var Rf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7412,7 +7412,7 @@ var Lf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Nf - performance.now() : Nf);
+		this.schedule(n ? this.sentAt + Pf - performance.now() : Pf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7420,7 +7420,7 @@ var Lf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Rf(t, n), i = this.told.get(t);
+			let r = zf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7432,21 +7432,21 @@ var Lf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Fr.tracksPerRequest) {
-			let n = e.slice(t, t + Fr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Pr.tracksPerRequest) {
+			let n = e.slice(t, t + Pr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
 	}
 	failed(e, t) {
-		if (_("view failed", t.code), t.code !== "session_gone") {
+		if (v("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Pf);
+			this.schedule(t.retryAfterMs || Ff);
 		}
 	}
 };
-function Rf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Ff) * Ff, Fr.viewPixels), a = {
+function zf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / If) * If, Pr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7454,7 +7454,7 @@ function Rf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var zf = {
+var Bf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7464,7 +7464,7 @@ var zf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Bf = 1, Vf = 4e3, Hf = 3e5, Uf = 3, Wf = /* @__PURE__ */ new Set([
+}, Vf = 1, Hf = 4e3, Uf = 3e5, Wf = 3, Gf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7478,11 +7478,11 @@ var zf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Gf = 6, Kf = 1500, qf = 500, Jf = (e) => new Promise((t) => setTimeout(t, e)), Yf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Xf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), Kf = 6, qf = 1500, Jf = 500, Yf = (e) => new Promise((t) => setTimeout(t, e)), Xf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Zf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Zf = class {
+].includes(e), Qf = class {
 	store;
 	publishing;
 	sinks;
@@ -7522,8 +7522,8 @@ var zf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Yf(s) && o++ < Gf) await Jf(Math.max(s.retryAfterMs, mf(o, Math.random)));
-				else if (e && Xf(s)) await this.countDown(s.retryAfterMs);
+				else if (Xf(s) && o++ < Kf) await Yf(Math.max(s.retryAfterMs, hf(o, Math.random)));
+				else if (e && Zf(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7534,14 +7534,14 @@ var zf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await Jf(e % 1e3 || 1e3);
+		}), await Yf(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new bf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new xf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7559,10 +7559,10 @@ var zf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), Qd()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), $d()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new gf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new _f(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7574,7 +7574,7 @@ var zf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Bf }
+			...c && { e2ee: Vf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7597,10 +7597,10 @@ var zf = {
 		let n = 0;
 		do
 			await this.need().request("admit", {
-				knocks: e.slice(n, n + Fr.tracksPerRequest),
+				knocks: e.slice(n, n + Pr.tracksPerRequest),
 				refuse: t
 			});
-		while ((n += Fr.tracksPerRequest) < e.length);
+		while ((n += Pr.tracksPerRequest) < e.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7680,11 +7680,11 @@ var zf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Lf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new jf({
+		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Rf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Mf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Uf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Wf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7694,13 +7694,13 @@ var zf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Df(t.iceServers, {
+		let c = new Of(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(qf),
+			serverMoved: () => e.probe(Jf),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7724,12 +7724,12 @@ var zf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Qr(t, this.store, n, {
+		return new Zr(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
 			failed: (t) => {
-				_("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				v("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -7743,23 +7743,23 @@ var zf = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				_("media", e.state), this.recovery?.server(e.state);
+				v("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				v("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				fe(e.participant) && this.hooks.came(e.participant.name);
+				de(e.participant) && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && fe(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && de(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -7773,11 +7773,11 @@ var zf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Vf);
+				}), Hf);
 				return;
 			}
 			case "moved":
-				_("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
+				v("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), this.hooks.role(e.role);
@@ -7804,7 +7804,7 @@ var zf = {
 		this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => _("no history", a(e).code));
+		}), (e) => v("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -7813,36 +7813,36 @@ var zf = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			_("offer", e.number);
+			v("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), _("answered", e.number);
+				}), v("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				_("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				v("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(If(this.store.get(), this.sizes));
+		this.views?.show(Lf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(me(this.store.get()));
+			let t = new Set(pe(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Fr.tracksPerRequest) {
-				let r = n.slice(t, t + Fr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Pr.tracksPerRequest) {
+				let r = n.slice(t, t + Pr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (v("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -7865,13 +7865,13 @@ var zf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), Kf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), qf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (_("session lost", e), e) {
+		switch (v("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -7893,8 +7893,8 @@ var zf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Hf;
-		await Jf(e);
+		let i = Date.now() + Uf;
+		await Yf(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -7903,9 +7903,9 @@ var zf = {
 			} catch (r) {
 				if (t !== this.stay) return;
 				let o = a(r);
-				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (Wf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				Xf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Jf(Math.max(o.retryAfterMs, pf(e, Math.random)));
+				if (v("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
+				if (Gf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				Zf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Yf(Math.max(o.retryAfterMs, mf(e, Math.random)));
 			}
 		}
 	}
@@ -7925,12 +7925,12 @@ var zf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, Qf = {
+}, $f = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function $f(e, t) {
-	for (let n of (t && Qf[e]) ?? []) {
+async function ep(e, t) {
+	for (let n of (t && $f[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7951,7 +7951,7 @@ async function $f(e, t) {
 	return "";
 }
 // src/store.ts
-function ep(e, t) {
+function tp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7973,7 +7973,7 @@ function ep(e, t) {
 	};
 }
 // src/ui/picture.ts
-var tp = class {
+var np = class {
 	video;
 	live;
 	shown = "";
@@ -7982,17 +7982,17 @@ var tp = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), np(this.video, null), !n)) return;
-		np(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), rp(this.video, null), !n)) return;
+		rp(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function np(e, t) {
+function rp(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var rp = class {
+var ip = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8070,7 +8070,7 @@ var rp = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ip(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ap(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8083,7 +8083,7 @@ var rp = class {
 		this.changed(e);
 	}
 };
-function ip({ video: e, width: t, height: n }) {
+function ap({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8094,73 +8094,73 @@ function ip({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var ap = !1, op = null, sp = !1;
-function cp(e) {
-	ap !== e && (ap = e, lp());
+var op = !1, sp = null, cp = !1;
+function lp(e) {
+	op !== e && (op = e, up());
 }
-async function lp() {
-	sp || (ap ? op || document.hidden || !("wakeLock" in navigator) || (sp = !0, op = await navigator.wakeLock.request("screen").catch(() => null), sp = !1, op?.addEventListener("release", () => {
-		op = null;
-	}), ap || await lp()) : (await op?.release().catch(() => void 0), op = null));
+async function up() {
+	cp || (op ? sp || document.hidden || !("wakeLock" in navigator) || (cp = !0, sp = await navigator.wakeLock.request("screen").catch(() => null), cp = !1, sp?.addEventListener("release", () => {
+		sp = null;
+	}), op || await up()) : (await sp?.release().catch(() => void 0), sp = null));
 }
-document.addEventListener("visibilitychange", () => void lp());
+document.addEventListener("visibilitychange", () => void up());
 // node_modules/@noble/hashes/utils.js
-function up(e) {
+function dp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function dp(e, t = "") {
+function fp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function fp(e, t, n = "") {
-	let r = up(e), i = e?.length, a = t !== void 0;
+function pp(e, t, n = "") {
+	let r = dp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function pp(e) {
+function mp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	dp(e.outputLen), dp(e.blockLen);
+	fp(e.outputLen), fp(e.blockLen);
 }
-function mp(e, t = !0) {
+function hp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function hp(e, t) {
-	fp(e, void 0, "digestInto() output");
+function gp(e, t) {
+	pp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function gp(e) {
+function _p(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function _p(...e) {
+function vp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function vp(e) {
+function yp(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function yp(e, t) {
+function bp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var bp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function xp(e) {
+var xp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Sp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Sp(e) {
-	for (let t = 0; t < e.length; t++) e[t] = xp(e[t]);
+function Cp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Sp(e[t]);
 	return e;
 }
-var Cp = bp ? (e) => e : Sp;
-function wp(e, t = {}) {
+var wp = xp ? (e) => e : Cp;
+function Tp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Tp = (e) => ({ oid: Uint8Array.from([
+var Ep = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8172,7 +8172,7 @@ var Tp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Ep = class {
+]) }), Dp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8180,20 +8180,20 @@ var Tp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (pp(e), fp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (mp(e), pp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), _p(r);
+		this.oHash.update(r), vp(r);
 	}
 	update(e) {
-		return mp(this), this.iHash.update(e), this;
+		return hp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		mp(this), fp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		hp(this), pp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8210,31 +8210,31 @@ var Tp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Dp = (e, t, n) => new Ep(e, t).update(n).digest();
-Dp.create = (e, t) => new Ep(e, t);
+}, Op = (e, t, n) => new Dp(e, t).update(n).digest();
+Op.create = (e, t) => new Dp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Op(e, t, n) {
-	return pp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Dp(e, n, t);
+function kp(e, t, n) {
+	return mp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Op(e, n, t);
 }
-var kp = /* @__PURE__ */ Uint8Array.of(0), Ap = /* @__PURE__ */ Uint8Array.of();
-function jp(e, t, n, r = 32) {
-	pp(e), dp(r, "length");
+var Ap = /* @__PURE__ */ Uint8Array.of(0), jp = /* @__PURE__ */ Uint8Array.of();
+function Mp(e, t, n, r = 32) {
+	mp(e), fp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Ap : fp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Dp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) kp[0] = e + 1, c.update(e === 0 ? Ap : l).update(n).update(kp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), _p(l, kp), o.slice(0, r);
+	n === void 0 ? n = jp : pp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Op.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Ap[0] = e + 1, c.update(e === 0 ? jp : l).update(n).update(Ap).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), vp(l, Ap), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Mp(e, t, n) {
+function Np(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Np(e, t, n) {
+function Pp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Pp = class {
+var Fp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8246,27 +8246,27 @@ var Pp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = vp(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = yp(this.buffer);
 	}
 	update(e) {
-		mp(this), fp(e);
+		hp(this), pp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = vp(e);
+				let t = yp(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		mp(this), hp(e, this), this.finished = !0;
+		hp(this), gp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, _p(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, vp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = vp(e), s = this.outputLen;
+		let o = yp(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8286,7 +8286,7 @@ var Pp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Fp = /* @__PURE__ */ Uint32Array.from([
+}, Ip = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8295,25 +8295,25 @@ var Pp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Ip = /* @__PURE__ */ BigInt(2 ** 32 - 1), Lp = /* @__PURE__ */ BigInt(32);
-function Rp(e, t = !1) {
+]), Lp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Rp = /* @__PURE__ */ BigInt(32);
+function zp(e, t = !1) {
 	return t ? {
-		h: Number(e & Ip),
-		l: Number(e >> Lp & Ip)
+		h: Number(e & Lp),
+		l: Number(e >> Rp & Lp)
 	} : {
-		h: Number(e >> Lp & Ip) | 0,
-		l: Number(e & Ip) | 0
+		h: Number(e >> Rp & Lp) | 0,
+		l: Number(e & Lp) | 0
 	};
 }
-function zp(e, t = !1) {
+function Bp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Rp(e[a], t);
+		let { h: n, l: o } = zp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Bp = (e, t, n) => e << n | t >>> 32 - n, Vp = (e, t, n) => t << n | e >>> 32 - n, Hp = (e, t, n) => t << n - 32 | e >>> 64 - n, Up = (e, t, n) => e << n - 32 | t >>> 64 - n, Wp = /* @__PURE__ */ Uint32Array.from([
+var Vp = (e, t, n) => e << n | t >>> 32 - n, Hp = (e, t, n) => t << n | e >>> 32 - n, Up = (e, t, n) => t << n - 32 | e >>> 64 - n, Wp = (e, t, n) => e << n - 32 | t >>> 64 - n, Gp = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8378,7 +8378,7 @@ var Bp = (e, t, n) => e << n | t >>> 32 - n, Vp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), Gp = /* @__PURE__ */ new Uint32Array(64), Kp = class extends Pp {
+]), Kp = /* @__PURE__ */ new Uint32Array(64), qp = class extends Fp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8399,37 +8399,37 @@ var Bp = (e, t, n) => e << n | t >>> 32 - n, Vp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Gp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) Kp[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Gp[e - 15], n = Gp[e - 2], r = yp(t, 7) ^ yp(t, 18) ^ t >>> 3, i = yp(n, 17) ^ yp(n, 19) ^ n >>> 10;
-			Gp[e] = i + Gp[e - 7] + r + Gp[e - 16] | 0;
+			let t = Kp[e - 15], n = Kp[e - 2], r = bp(t, 7) ^ bp(t, 18) ^ t >>> 3, i = bp(n, 17) ^ bp(n, 19) ^ n >>> 10;
+			Kp[e] = i + Kp[e - 7] + r + Kp[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = yp(o, 6) ^ yp(o, 11) ^ yp(o, 25), u = l + t + Mp(o, s, c) + Wp[e] + Gp[e] | 0, d = (yp(n, 2) ^ yp(n, 13) ^ yp(n, 22)) + Np(n, r, i) | 0;
+			let t = bp(o, 6) ^ bp(o, 11) ^ bp(o, 25), u = l + t + Np(o, s, c) + Gp[e] + Kp[e] | 0, d = (bp(n, 2) ^ bp(n, 13) ^ bp(n, 22)) + Pp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		_p(Gp);
+		vp(Kp);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), _p(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), vp(this.buffer);
 	}
-}, qp = class extends Kp {
-	A = Fp[0] | 0;
-	B = Fp[1] | 0;
-	C = Fp[2] | 0;
-	D = Fp[3] | 0;
-	E = Fp[4] | 0;
-	F = Fp[5] | 0;
-	G = Fp[6] | 0;
-	H = Fp[7] | 0;
+}, Jp = class extends qp {
+	A = Ip[0] | 0;
+	B = Ip[1] | 0;
+	C = Ip[2] | 0;
+	D = Ip[3] | 0;
+	E = Ip[4] | 0;
+	F = Ip[5] | 0;
+	G = Ip[6] | 0;
+	H = Ip[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Jp = /* @__PURE__ */ wp(() => new qp(), /* @__PURE__ */ Tp(1)), { subtle: Yp } = crypto, Q = {
+}, Yp = /* @__PURE__ */ Tp(() => new Jp(), /* @__PURE__ */ Ep(1)), Z = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8453,10 +8453,10 @@ function Xp(e) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw S();
+			if (t < 1 || t > 3) throw C();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw S();
+		if (n + a > e.length) throw C();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -8465,191 +8465,340 @@ function Xp(e) {
 	}
 	return t;
 }
-function $(e, t) {
-	return Xp(Zp(e, t));
+function Q(e, t) {
+	return Xp($(e, t));
 }
-function Zp(e, t) {
-	if (e?.tag !== t) throw S();
+function $(e, t) {
+	if (e?.tag !== t) throw C();
 	return e.content;
 }
-function Qp(e) {
+function Zp(e) {
 	let t = [], n = 0;
-	for (let r of Zp(e, Q.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of $(e, Z.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var $p = (e) => String.fromCharCode(...e);
-function em(e) {
-	let t = $p(Zp(e, e?.tag === Q.time ? Q.time : Q.utcTime)), n = e?.tag === Q.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw S();
+var Qp = (e) => String.fromCharCode(...e);
+function $p(e) {
+	let t = Qp($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw C();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-var tm = {
-	"1.2.840.10045.4.3.2": "ECDSA SHA-256",
-	"1.2.840.10045.4.3.3": "ECDSA SHA-384",
-	"1.3.101.112": "Ed25519",
-	"1.2.840.113549.1.1.11": "RSA SHA-256"
-}, nm = {
-	"1.2.840.10045.3.1.7": "P-256",
-	"1.3.132.0.34": "P-384"
-};
+function em(e) {
+	if (e.length === 0 || e[0] >= 128) throw C();
+	return e.reduce((e, t) => e * 256 + t, 0);
+}
+// src/account/constraints.ts
+var tm = [
+	Z.email,
+	Z.dns,
+	Z.uri,
+	Z.address
+];
+function nm(e, t) {
+	let n = e.filter((e) => e.base.tag === t.tag);
+	if (n.length === 0) return !0;
+	let r = n.filter((e) => e.permitted);
+	return t.tag !== Z.address && !rm(t) ? !1 : (r.length === 0 || r.some((e) => im(t, e))) && !n.some((e) => !e.permitted && im(t, e));
+}
 function rm(e) {
-	let [t, n] = $($(e, Q.sequence)[0], Q.sequence), r = Qp(t), i = r === "1.2.840.10045.2.1" ? nm[Qp(n)] : r === "1.3.101.112" ? "Ed25519" : r === "1.2.840.113549.1.1.1" ? "RSA" : void 0;
-	if (!e || !i) throw S();
-	return {
-		spki: e.whole,
-		kind: i
-	};
+	let t = Qp(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
+	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function im(e, t) {
-	return $(e, Q.sequence).flatMap((e) => Xp(e.content).flatMap((n) => {
-		let [r, ...i] = $(n, Q.sequence), a = r && i.length === 0 && [Q.permitted, Q.excluded].includes(e.tag) && [
-			Q.email,
-			Q.dns,
-			Q.uri,
-			Q.address
-		].includes(r.tag);
-		if (!a && t) throw S();
-		return a ? [{
-			permitted: e.tag === Q.permitted,
-			kind: r.tag,
-			base: $p(r.content).toLowerCase()
-		}] : [];
-	}));
+function im(e, { permitted: t, base: n }) {
+	if (e.tag === Z.address) {
+		let { length: t } = e.content;
+		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
+	}
+	let r = rm(e), i = Qp(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Z.email && a >= 0) return r === o && Qp(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let s = (e) => e.replace(/^[^.]*/, "");
+	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-function am(e, { names: t, others: n }) {
-	let r = (e) => ({ base: t }) => t === "" || e === t || e.endsWith(t.startsWith(".") ? t : `.${t}`), i = e.limits.filter((e) => e.kind === Q.dns), a = i.filter((e) => e.permitted), o = i.filter((e) => !e.permitted);
-	return !e.limits.some((e) => n.includes(e.kind)) && t.map((e) => e.toLowerCase()).every((e) => !o.some(r(e)) && (a.length === 0 || a.some(r(e))));
-}
+var am = "2.5.29.32.0";
 function om(e) {
-	let t = Xp(e), [n, r, i] = $(t[0], Q.sequence), a = $(n, Q.sequence);
-	if (t.length !== 1 || !n || a[0]?.tag !== Q.version) throw S();
-	let [, , , o, s, c, l, ...u] = a, [d, f] = $(s, Q.sequence), p = !0, m = {
-		names: [],
-		others: [],
-		limits: [],
-		authority: !1,
-		below: Infinity,
-		server: !0
-	}, h = u.find((e) => e.tag === Q.extensions);
-	for (let e of h ? $($(h, Q.extensions)[0], Q.sequence) : []) {
-		let t = $(e, Q.sequence), n = t[1]?.tag === Q.boolean, [r] = Xp(Zp(t[n ? 2 : 1], Q.octets));
-		switch (Qp(t[0])) {
-			case "2.5.29.17": {
-				let e = $(r, Q.sequence);
-				m.names = e.filter((e) => e.tag === Q.dns).map((e) => $p(e.content)), m.others = e.map((e) => e.tag).filter((e) => e !== Q.dns);
-				break;
-			}
-			case "2.5.29.19": {
-				let [e, t] = $(r, Q.sequence);
-				m.authority = e?.tag === Q.boolean && e.content[0] !== 0, t && (m.below = Zp(t, Q.integer).reduce((e, t) => e * 256 + t, 0));
-				break;
-			}
-			case "2.5.29.37":
-				m.server = $(r, Q.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Qp(e)));
-				break;
-			case "2.5.29.15":
-				p = !!((Zp(r, Q.bits)[1] ?? 0) & 4);
-				break;
-			case "2.5.29.30":
-				m.limits = im(r, n);
-				break;
-			default: if (n) throw S();
+	let [t, n, r] = [
+		Infinity,
+		Infinity,
+		Infinity
+	], i = [am];
+	for (let a = e.length - 1; a >= 0; a--) {
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== am && (i.includes(e) || i.includes(am)));
+		if (o.asserted.includes(am) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === am || e.subject === am)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(am)));
+		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
+		let u = +!s;
+		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
+	}
+	return !0;
+}
+// src/account/signature.ts
+var { subtle: sm } = crypto, cm = 1024, lm = {
+	"1.2.840.10045.3.1.7": "P-256",
+	"1.3.132.0.34": "P-384",
+	"1.3.132.0.35": "P-521"
+}, um = {
+	"P-256": 32,
+	"P-384": 48,
+	"P-521": 66
+}, dm = {
+	"2.16.840.1.101.3.4.2.1": "SHA-256",
+	"2.16.840.1.101.3.4.2.2": "SHA-384",
+	"2.16.840.1.101.3.4.2.3": "SHA-512"
+}, fm = {
+	"SHA-256": 32,
+	"SHA-384": 48,
+	"SHA-512": 64
+}, pm = {
+	"1.2.840.10045.4.3.2": {
+		name: "ECDSA",
+		hash: "SHA-256"
+	},
+	"1.2.840.10045.4.3.3": {
+		name: "ECDSA",
+		hash: "SHA-384"
+	},
+	"1.2.840.10045.4.3.4": {
+		name: "ECDSA",
+		hash: "SHA-512"
+	},
+	"1.2.840.113549.1.1.11": {
+		name: "RSASSA-PKCS1-v1_5",
+		hash: "SHA-256"
+	},
+	"1.2.840.113549.1.1.12": {
+		name: "RSASSA-PKCS1-v1_5",
+		hash: "SHA-384"
+	},
+	"1.2.840.113549.1.1.13": {
+		name: "RSASSA-PKCS1-v1_5",
+		hash: "SHA-512"
+	},
+	"1.3.101.112": { name: "Ed25519" }
+};
+function mm(e) {
+	if (!e) throw C();
+	let [t, n] = Q(e, Z.sequence), [r, i] = Q(t, Z.sequence), a;
+	switch (Zp(r)) {
+		case "1.2.840.10045.2.1":
+			a = lm[Zp(i)];
+			break;
+		case "1.3.101.112":
+			a = "Ed25519";
+			break;
+		case "1.2.840.113549.1.1.1": {
+			let [e] = Q(Xp($(n, Z.bits).slice(1))[0], Z.sequence);
+			hm($(e, Z.integer)) >= cm && (a = "RSA");
 		}
 	}
-	if (!o || !c) throw S();
-	return {
-		der: e,
-		...m,
-		authority: m.authority && p,
-		from: em(d),
-		until: em(f),
-		publicKey: rm(l),
-		issuer: o.whole,
-		subject: c.whole,
-		signed: n.whole,
-		scheme: tm[Qp($(r, Q.sequence)[0])] ?? null,
-		signature: Zp(i, Q.bits).slice(1)
-	};
+	return a ? {
+		spki: e.whole,
+		kind: a
+	} : null;
 }
-function sm(e, t) {
+function hm(e) {
+	let t = e.findIndex((e) => e !== 0);
+	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
+}
+function gm(e) {
+	let [t, n] = Q(e, Z.sequence);
+	return Zp(t) === "1.2.840.113549.1.1.10" ? _m(n) : pm[Zp(t)] ?? null;
+}
+function _m(e) {
+	let [t, n, r, i] = [
+		160,
+		161,
+		162,
+		163
+	].map((t) => {
+		let n = Q(e, Z.sequence).find((e) => e.tag === t);
+		return n && Xp(n.content)[0];
+	});
+	if (!t || !n || !r || i) return null;
+	let a = (e) => dm[Zp(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
+	return !c || Zp(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : em($(r, Z.integer)) === fm[c] ? {
+		name: "RSA-PSS",
+		hash: c
+	} : null;
+}
+function vm(e, t) {
 	let n = new Uint8Array(2 * t);
-	return $(Xp(e)[0], Q.sequence).forEach((e, r) => {
-		let i = Zp(e, Q.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw S();
+	return Q(Xp(e)[0], Z.sequence).forEach((e, r) => {
+		let i = $(e, Z.integer), a = i.slice(+(i[0] === 0));
+		if (r > 1 || a.length > t) throw C();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function cm(e, t, n, r) {
-	let [i = "", a = ""] = t.split(" ");
-	if (i === "ECDSA") {
-		if (e.kind !== "P-256" && e.kind !== "P-384") return !1;
-		let t = await Yp.importKey("spki", e.spki, {
-			name: i,
-			namedCurve: e.kind
-		}, !1, ["verify"]);
-		return Yp.verify({
-			name: i,
-			hash: a
-		}, t, sm(r, e.kind === "P-256" ? 32 : 48), n);
+async function ym({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => sm.importKey("spki", e, t, !1, ["verify"]);
+	switch (n.name) {
+		case "Ed25519": return t === "Ed25519" && sm.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && sm.verify(n, await a({
+			name: "ECDSA",
+			namedCurve: t
+		}), vm(i, um[t]), r);
+		default: return t === "RSA" && sm.verify({
+			name: n.name,
+			saltLength: fm[n.hash]
+		}, await a(n), i, r);
 	}
-	if (i === "Ed25519") return e.kind === i && Yp.verify(i, await Yp.importKey("spki", e.spki, i, !1, ["verify"]), r, n);
-	if (e.kind !== "RSA") return !1;
-	let o = i === "RSA" ? "RSASSA-PKCS1-v1_5" : i, s = await Yp.importKey("spki", e.spki, {
-		name: o,
-		hash: a
-	}, !1, ["verify"]);
-	return Yp.verify({
-		name: o,
-		saltLength: 32
-	}, s, r, n);
 }
-var lm = {
-	"P-256": "ECDSA SHA-256",
-	"P-384": "ECDSA SHA-384",
-	Ed25519: "Ed25519",
-	RSA: "RSA-PSS SHA-256"
+// src/account/certificate.ts
+var bm = 100;
+function xm(e, t, n) {
+	switch (e) {
+		case "2.5.29.15": {
+			let e = $(t, Z.bits).slice(1);
+			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
+		}
+		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => tm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.19":
+			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = em($(e, Z.integer));
+			return !0;
+		case "2.5.29.30": {
+			let e = Q(t, Z.sequence).flatMap((e) => Xp(e.content).map((t) => {
+				let [n] = Q(t, Z.sequence);
+				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw C();
+				return {
+					permitted: e.tag === Z.permitted,
+					base: n
+				};
+			}));
+			return n.subtrees = e, e.every((e) => tm.includes(e.base.tag));
+		}
+		case "2.5.29.31": return !0;
+		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => Zp(Q(e, Z.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = Q(t, Z.sequence).map((e) => {
+			let [t, n] = Q(e, Z.sequence);
+			return {
+				issuer: Zp(t),
+				subject: Zp(n)
+			};
+		}), !0;
+		case "2.5.29.36":
+			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = em(e.content);
+			return !0;
+		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Zp(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = em($(t, Z.integer)), !0;
+		default: return !1;
+	}
+}
+function Sm(e) {
+	let t = {
+		altNames: [],
+		subtrees: [],
+		isCA: !1,
+		maxPathLength: Infinity,
+		signsCertificates: !0,
+		allowsServerAuth: !0,
+		understood: !0,
+		policies: {
+			asserted: [],
+			mappings: [],
+			requireExplicit: Infinity,
+			inhibitMapping: Infinity,
+			inhibitAny: Infinity
+		}
+	}, n = /* @__PURE__ */ new Set();
+	for (let r of e ? Q(Q(e, Z.extensions)[0], Z.sequence) : []) {
+		let [e, ...i] = Q(r, Z.sequence), a = Zp(e);
+		if (n.has(a)) throw C();
+		n.add(a);
+		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && xm(a, Xp(s)[0], t);
+		o && !c && (t.understood = !1);
+	}
+	return t;
+}
+function Cm(e) {
+	let t = Xp(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? em($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S($(r, Z.sequence), $(c, Z.sequence))) throw C();
+	em($(s, Z.integer));
+	let [m, h] = Q(u, Z.sequence), g = Sm(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
+	return {
+		...g,
+		der: e,
+		version: o,
+		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => Qp(e.content)),
+		from: $p(m),
+		until: $p(h),
+		publicKey: mm(f),
+		issuer: l.whole,
+		subject: d.whole,
+		selfIssued: S(l.whole, d.whole),
+		signed: n.whole,
+		scheme: gm(r),
+		signature: $(i, Z.bits).slice(1)
+	};
+}
+var wm = {
+	"P-256": {
+		name: "ECDSA",
+		hash: "SHA-256"
+	},
+	"P-384": {
+		name: "ECDSA",
+		hash: "SHA-384"
+	},
+	Ed25519: { name: "Ed25519" },
+	RSA: {
+		name: "RSA-PSS",
+		hash: "SHA-256"
+	}
 };
-function um(e, t, n) {
-	return cm(e.publicKey, lm[e.publicKey.kind], t, n);
+async function Tm({ publicKey: e }, t, n) {
+	let r = e && wm[e.kind];
+	return e && r ? ym(e, r, t, n) : !1;
 }
-async function dm(e, t, n) {
-	let [r, ...i] = e.map(om), a = t.map(om), o = (e) => n >= e.from && n <= e.until;
-	if (!r?.server || !o(r)) return null;
-	let s = r;
-	for (let t = 0; t <= e.length; t++) {
-		let e = s;
-		if (a.some((t) => Re(t.der, e.der))) return r;
-		let n;
-		for (let s of [...a, ...i]) n || !s.authority || s.below < t || !o(s) || !Re(s.subject, e.issuer) || !e.scheme || !am(s, r) || await cm(s.publicKey, e.scheme, e.signed, e.signature) && (n = s);
-		if (!n) return null;
-		s = n;
-	}
-	return null;
+function Em(e, t) {
+	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
+}
+function Dm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => nm(t.subtrees, e))) && (!n || om(e));
+}
+async function Om(e, t, n) {
+	let [r, ...i] = e.map(Cm);
+	if (!r || !Em(r, n)) return null;
+	if (t.some((e) => S(e, r.der))) return r;
+	let a = t.flatMap((e) => {
+		try {
+			return [Cm(e)];
+		} catch {
+			return [];
+		}
+	}), o = [...a, ...i].filter((e) => Em(e, n)), s = 0, c = async (e) => {
+		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
+		for (let l of o) {
+			let o = a.includes(l);
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > bm || !Dm(e, l, o)) && await ym(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+		}
+		return !1;
+	};
+	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var fm = new Xt(), pm = new Zt();
-async function mm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await _m(e, t, a, i).createSenderContext({
-		recipientPublicKey: gm,
+var km = new Yt(), Am = new Xt();
+async function jm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Pm(e, t, a, i).createSenderContext({
+		recipientPublicKey: Nm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: vm(o)
+		context: Fm(o)
 	};
 }
-async function hm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await _m(e, t, a, r).createRecipientContext({
-		recipientKey: gm,
+async function Mm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Pm(e, t, a, r).createRecipientContext({
+		recipientKey: Nm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), vm(o);
+	return a.fill(0), Fm(o);
 }
-var gm = {};
-function _m({ id: e }, t, n, r) {
-	return new En({
+var Nm = {};
+function Pm({ id: e }, t, n, r) {
+	return new Tn({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8658,48 +8807,48 @@ function _m({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new On(),
+		kdf: new Dn(),
 		aead: t
 	});
 }
-function vm(e) {
+function Fm(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(y(t), n))
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var ym = BigInt(0), bm = BigInt(1), xm = BigInt(2), Sm = BigInt(7), Cm = BigInt(256), wm = BigInt(113), Tm = [], Em = [], Dm = [];
-for (let e = 0, t = bm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Tm.push(2 * (5 * r + n)), Em.push((e + 1) * (e + 2) / 2 % 64);
-	let i = ym;
-	for (let e = 0; e < 7; e++) t = (t << bm ^ (t >> Sm) * wm) % Cm, t & xm && (i ^= bm << (bm << BigInt(e)) - bm);
-	Dm.push(i);
+var Im = BigInt(0), Lm = BigInt(1), Rm = BigInt(2), zm = BigInt(7), Bm = BigInt(256), Vm = BigInt(113), Hm = [], Um = [], Wm = [];
+for (let e = 0, t = Lm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Hm.push(2 * (5 * r + n)), Um.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Im;
+	for (let e = 0; e < 7; e++) t = (t << Lm ^ (t >> zm) * Vm) % Bm, t & Rm && (i ^= Lm << (Lm << BigInt(e)) - Lm);
+	Wm.push(i);
 }
-var Om = zp(Dm, !0), km = Om[0], Am = Om[1], jm = (e, t, n) => n > 32 ? Hp(e, t, n) : Bp(e, t, n), Mm = (e, t, n) => n > 32 ? Up(e, t, n) : Vp(e, t, n);
-function Nm(e, t = 24) {
+var Gm = Bp(Wm, !0), Km = Gm[0], qm = Gm[1], Jm = (e, t, n) => n > 32 ? Up(e, t, n) : Vp(e, t, n), Ym = (e, t, n) => n > 32 ? Wp(e, t, n) : Hp(e, t, n);
+function Xm(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = jm(a, o, 1) ^ n[r], c = Mm(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Jm(a, o, 1) ^ n[r], c = Ym(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Em[n], a = jm(t, i, r), o = Mm(t, i, r), s = Tm[n];
+			let r = Um[n], a = Jm(t, i, r), o = Ym(t, i, r), s = Hm[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= km[r], e[1] ^= Am[r];
+		e[0] ^= Km[r], e[1] ^= qm[r];
 	}
-	_p(n);
+	vp(n);
 }
-var Pm = class e {
+var Zm = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8712,17 +8861,17 @@ var Pm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, dp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = gp(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, fp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = _p(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Cp(this.state32), Nm(this.state32, this.rounds), Cp(this.state32), this.posOut = 0, this.pos = 0;
+		wp(this.state32), Xm(this.state32, this.rounds), wp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		mp(this), fp(e);
+		hp(this), pp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8738,7 +8887,7 @@ var Pm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		mp(this, !1), fp(e), this.finish();
+		hp(this, !1), pp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8752,94 +8901,94 @@ var Pm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return dp(e), this.xofInto(new Uint8Array(e));
+		return fp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (hp(e, this), this.finished) throw Error("digest() was already called");
+		if (gp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, _p(this.state);
+		this.destroyed = !0, vp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, Fm = /* @__PURE__ */ ((e, t, n, r = {}) => wp(() => new Pm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Tp(8)), { subtle: Im } = crypto, Lm = Im, Rm = { name: "ML-KEM-768" }, zm = "raw-public", Bm = async (e, t) => new Uint8Array(await Im.deriveBits({
+}, Qm = /* @__PURE__ */ ((e, t, n, r = {}) => Tp(() => new Zm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ep(8)), { subtle: $m } = crypto, eh = $m, th = { name: "ML-KEM-768" }, nh = "raw-public", rh = async (e, t) => new Uint8Array(await $m.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), Vm = async (e, t = "raw") => new Uint8Array(await Im.exportKey(t, e)), Hm = new Dn(), Um = {
-	id: Hm.id,
+}, e, 256)), ih = async (e, t = "raw") => new Uint8Array(await $m.exportKey(t, e)), ah = new En(), oh = {
+	id: ah.id,
 	async generate() {
-		let e = await Im.generateKey({
+		let e = await $m.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return Wm(e.privateKey, await Vm(e.publicKey));
+		return sh(e.privateKey, await ih(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await Hm.encap({ recipientPublicKey: await Gm(e) });
+		let { enc: t, sharedSecret: n } = await ah.encap({ recipientPublicKey: await ch(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function Wm(e, t) {
+function sh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await Gm(t)
+				publicKey: await ch(t)
 			};
-			return new Uint8Array(await Hm.decap({
+			return new Uint8Array(await ah.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw S();
+				throw C();
 			}));
 		}
 	};
 }
-var Gm = (e) => Hm.deserializePublicKey(e).catch(() => {
-	throw S();
-}), Km = 1184, qm = 1088, Jm = {
+var ch = (e) => ah.deserializePublicKey(e).catch(() => {
+	throw C();
+}), lh = 1184, uh = 1088, dh = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([Im.generateKey(Rm, !1, ["encapsulateBits", "decapsulateBits"]), Im.generateKey("X25519", !1, ["deriveBits"])]);
-		return Ym(async (t) => new Uint8Array(await Lm.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await Vm(e.publicKey, zm), await Vm(t.publicKey)));
+		let [e, t] = await Promise.all([$m.generateKey(th, !1, ["encapsulateBits", "decapsulateBits"]), $m.generateKey("X25519", !1, ["deriveBits"])]);
+		return fh(async (t) => new Uint8Array(await eh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await ih(e.publicKey, nh), await ih(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw S();
-		let t = e.slice(Km), [n, r, i] = await Promise.all([
-			Im.importKey(zm, e.slice(0, Km), Rm, !0, ["encapsulateBits"]).catch(() => {
-				throw S();
+		if (e.length !== 1216) throw C();
+		let t = e.slice(lh), [n, r, i] = await Promise.all([
+			$m.importKey(nh, e.slice(0, lh), th, !0, ["encapsulateBits"]).catch(() => {
+				throw C();
 			}),
-			Im.importKey("raw", t, "X25519", !0, []),
-			Im.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await Lm.encapsulateBits("ML-KEM-768", n), s = await Vm(i.publicKey), c = Xm(new Uint8Array(a), await Bm(i.privateKey, r), s, t);
+			$m.importKey("raw", t, "X25519", !0, []),
+			$m.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await eh.encapsulateBits("ML-KEM-768", n), s = await ih(i.publicKey), c = ph(new Uint8Array(a), await rh(i.privateKey, r), s, t);
 		return {
-			enc: y(new Uint8Array(o), s),
+			enc: b(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Ym(e, t, n) {
+function fh(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw S();
-			let i = r.slice(qm), a = await Im.importKey("raw", i, "X25519", !0, []);
-			return Xm(await e(r.slice(0, qm)), await Bm(t, a), i, n.slice(Km));
+			if (r.length !== 1120) throw C();
+			let i = r.slice(uh), a = await $m.importKey("raw", i, "X25519", !0, []);
+			return ph(await e(r.slice(0, uh)), await rh(t, a), i, n.slice(lh));
 		}
 	};
 }
-function Xm(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = Fm(i);
+function ph(e, t, n, r) {
+	let i = b(e, t, n, r, y("\\.//^\\")), a = Qm(i);
 	for (let n of [
 		e,
 		t,
@@ -8847,86 +8996,86 @@ function Xm(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Zm;
-function Qm() {
-	return Zm ??= Jm.generate().then(() => !0, () => !1), Zm;
+var mh;
+function hh() {
+	return mh ??= dh.generate().then(() => !0, () => !1), mh;
 }
 // src/account/channel.ts
-var { subtle: $m } = crypto, eh = {
+var { subtle: gh } = crypto, _h = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, th = {
+}, vh = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, nh = 1, rh = 204800, ih = 7948800, ah = 16, oh = 25, sh = 16, ch = (e, t) => v(`sotto ${e} 1 ${t}`), lh = b(0, 1);
-async function uh(e, t, n) {
-	let r = new He(t);
-	if (r.integer(1) !== eh.identity) throw S();
+}, yh = 1, bh = 204800, xh = 7948800, Sh = 16, Ch = 25, wh = 16, Th = (e, t) => y(`sotto ${e} 1 ${t}`), Eh = x(0, 1);
+async function Dh(e, t, n) {
+	let r = new Ve(t);
+	if (r.integer(1) !== _h.identity) throw C();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw S();
+	if (o < 1 || o > 5) throw C();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await dm(s, e.roots, n);
+	let l = await Om(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await um(l, y(ch(e.service, "identity"), lh, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new He(a);
-	if (u.integer(1) !== nh) throw S();
+	if (!await Tm(l, b(Th(e.service, "identity"), Eh, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new Ve(a);
+	if (u.integer(1) !== yh) throw C();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw S();
+		if (m.has(e)) throw C();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > ih) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > xh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await Ve(a),
+		hash: await Be(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function dh(e) {
-	if (e.keys.has(1) && await Qm()) return {
+async function Oh(e) {
+	if (e.keys.has(1) && await hh()) return {
 		suite: 1,
-		kem: Jm
+		kem: dh
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: Um
+		kem: oh
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function fh(e, t, n) {
-	let r = await n.generate(), i = y(b(eh.open, 1), b(nh, 1), b(t, 2), e.hash), { enc: a, context: o } = await mm(n, fm, e.keys.get(t), y(ch(e.service, "open"), lh, i)), s = y(i, Le(a), Le(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function kh(e, t, n) {
+	let r = await n.generate(), i = b(x(_h.open, 1), x(yh, 1), x(t, 2), e.hash), { enc: a, context: o } = await jm(n, km, e.keys.get(t), b(Th(e.service, "open"), Eh, i)), s = b(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => ph(e.service, n, r, c, s, t)
+		finish: (t) => Ah(e.service, n, r, c, s, t)
 	};
 }
-async function ph(e, t, n, r, a, o) {
-	let s = new He(o);
-	if (s.integer(1) !== eh.accept) throw S();
-	let c = s.take(ah), l = s.bytes16(), u = s.take(32);
+async function Ah(e, t, n, r, a, o) {
+	let s = new Ve(o);
+	if (s.integer(1) !== _h.accept) throw C();
+	let c = s.take(Sh), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await mh(e, r, await (await hm(t, pm, n, l, y(ch(e, "accept"), lh, await Ve(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!Re(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new hh(e, c, d.binding, d.toService, d.toClient);
+	let d = await jh(e, r, await (await Mm(t, Am, n, l, b(Th(e, "accept"), Eh, await Be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!S(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new Mh(e, c, d.binding, d.toService, d.toClient);
 }
-async function mh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Ve(y(ch(e, "transcript"), lh, ...a)), s = Op(Jp, n, t);
+async function jh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Be(b(Th(e, "transcript"), Eh, ...a)), s = kp(Yp, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => jp(Jp, s, y(ch(e, t), lh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await $m.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Mp(Yp, s, b(Th(e, t), Eh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await gh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -8939,7 +9088,7 @@ async function mh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var hh = class {
+var Mh = class {
 	id;
 	binding;
 	service;
@@ -8951,17 +9100,17 @@ var hh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(eh.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + sh > rh) throw new i("too_large");
-		return y(t, new Uint8Array(await $m.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = b(x(_h.data, 1), this.id, x(this.sent++, 8));
+		if (t.length + e.length + wh > bh) throw new i("too_large");
+		return b(t, new Uint8Array(await gh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, oh);
-		if (!Re(t, y(b(eh.data, 1), this.id, b(this.came++, 8)))) throw S();
+		let t = e.slice(0, Ch);
+		if (!S(t, b(x(_h.data, 1), this.id, x(this.came++, 8)))) throw C();
 		try {
-			return new Uint8Array(await $m.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(oh)));
+			return new Uint8Array(await gh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ch)));
 		} catch {
-			throw S();
+			throw C();
 		}
 	}
 	parameters(e, t, n) {
@@ -8971,21 +9120,21 @@ var hh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(ch(this.service, "frame"), lh, b(e, 1), n)
+			additionalData: b(Th(this.service, "frame"), Eh, x(e, 1), n)
 		};
 	}
 };
-function gh(e) {
-	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+function Nh(e) {
+	let t = y(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
+var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === th.busy ? "busy" : e === th.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === vh.busy ? "busy" : e === vh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, xh = class {
+}, Rh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9013,7 +9162,7 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === eh.reset) throw new bh(t[t.length - 1] ?? 0);
+		if (t[0] === _h.reset) throw new Lh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9024,7 +9173,7 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Sh = class {
+}, zh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9038,7 +9187,7 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < yh;
+		return !this.over && Date.now() - this.since < Ih;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9046,7 +9195,7 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(gh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Nh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9057,14 +9206,14 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(eh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), vh));
+				let e = await this.session.open(await this.frames.expect(_h.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Fh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Ch = class {
+}, Bh = class {
 	way;
 	peer = null;
 	line = null;
@@ -9072,11 +9221,11 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + _h;
+		let n = Date.now() + Ph;
 		for (let r = 0;; r++) {
-			let a = await wh(n, this.open()), o = a.received;
+			let a = await Vh(n, this.open()), o = a.received;
 			try {
-				return await wh(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Vh(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9093,25 +9242,25 @@ var _h = 2e4, vh = 6e4, yh = 33e5, bh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof bh) || t.reason !== th.identity || e > 0) throw t;
+			if (!(t instanceof Lh) || t.reason !== vh.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new xh(o);
-			await wh(Date.now() + _h, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([eh.identify])), this.peer = await uh(n, await e.expect(eh.identity), Date.now()));
-			let { suite: t, kem: a } = await dh(this.peer), s = await fh(this.peer, t, a);
+			let e = new Rh(o);
+			await Vh(Date.now() + Ph, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([_h.identify])), this.peer = await Dh(n, await e.expect(_h.identity), Date.now()));
+			let { suite: t, kem: a } = await Oh(this.peer), s = await kh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Sh(e, await s.finish(await e.expect(eh.accept)), i);
+			let c = new zh(e, await s.finish(await e.expect(_h.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function wh(e, t) {
+async function Vh(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9122,12 +9271,12 @@ async function wh(e, t) {
 	}
 }
 // src/account/identity.ts
-var Th = class {
+var Hh = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Ch({
+		this.domain = e.domain, this.asking = new Bh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9145,9 +9294,9 @@ var Th = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Eh(r);
+			throw Uh(r);
 		}
-		throw Eh({
+		throw Uh({
 			status: r,
 			headers: i,
 			body: {
@@ -9161,16 +9310,16 @@ var Th = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = vr());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _r());
 		let s = await this.asking.ask(async () => {
-			let a = r && await _r(r, {
+			let a = r && await gr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: vr(),
+				id: _r(),
 				method: e,
 				path: t,
 				headers: {
@@ -9187,34 +9336,34 @@ var Th = class {
 		};
 	}
 };
-function Eh({ headers: e, body: t }) {
+function Uh({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var Dh = 16, Oh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => ze((await Ve(y(v(e), b(0, 1), t))).subarray(0, Dh))));
-async function kh(e) {
-	return (await Oh(e)).join(".");
+var Wh = 16, Gh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Le((await Be(b(y(e), x(0, 1), t))).subarray(0, Wh))));
+async function Kh(e) {
+	return (await Gh(e)).join(".");
 }
-async function Ah({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await jh(e, n) : e, s = new Th(o, r, i);
+async function qh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await Jh(e, n) : e, s = new Hh(o, r, i);
 	try {
-		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(x(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(Re(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await kh(o),
+				fingerprint: await Kh(o),
 				basis: a
 			},
-			keys: n.map(x),
+			keys: n.map(Re),
 			clockOffsetMs: r
 		};
 	} finally {
 		s.close();
 	}
 }
-async function jh(e, t) {
-	let n = await Oh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function Jh(e, t) {
+	let n = await Gh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9222,7 +9371,7 @@ async function jh(e, t) {
 	};
 }
 // src/account/trust.ts
-async function Mh(e) {
+async function Yh(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9235,25 +9384,25 @@ async function Mh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Nh(await t.json().catch(() => null));
+	return Xh(await t.json().catch(() => null));
 }
-function Nh(e) {
+function Xh(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => x(String(e)))
+		roots: n.map((e) => Re(String(e)))
 	};
 }
 // sdk/src/identity.ts
-function Ph(e, t) {
+function Zh(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await Mh((e, t) => fetch(n + String(e), t));
+			let e = await Yh((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return Ah({
+			return qh({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9263,11 +9412,11 @@ function Ph(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function Fh(e) {
-	let t = new Ih(e);
+async function Qh(e) {
+	let t = new $h(e);
 	return await t.join(), t;
 }
-var Ih = class {
+var $h = class {
 	store;
 	media;
 	publishing;
@@ -9286,7 +9435,7 @@ var Ih = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = ep(re(n, "en"), ie);
+		let { get: c, subscribe: l, dispatch: u } = tp(ne(n, "en"), re);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9294,37 +9443,37 @@ var Ih = class {
 		}, u({
 			type: "encryption",
 			update: { set: { pin: o ?? "" } }
-		}), this.media = new ke((e) => this.publishing.ended(e));
+		}), this.media = new Oe((e) => this.publishing.ended(e));
 		let d = navigator.mediaCapabilities;
-		this.publishing = new Fe(this.store, this.media, {
+		this.publishing = new Pe(this.store, this.media, {
 			codec: a,
-			scalability: $f(a, d?.encodingInfo.bind(d)),
+			scalability: ep(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), this.speakers.hidden = !0, this.sinks = new we(this.speakers, (e) => this.store.dispatch({
+		}), this.speakers.hidden = !0, this.sinks = new Ce(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Zf(this.store, this.publishing, this.sinks, {
-			socket: Te(e),
+		})), this.stay = new Qf(this.store, this.publishing, this.sinks, {
+			socket: we(e),
 			client: "sdk/1",
-			identity: Ph(e, s),
+			identity: Zh(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, zf), l((e) => {
-			this.draw(e), cp(e.screen === "meeting"), this.emit("change", this);
+		}, Bf), l((e) => {
+			this.draw(e), lp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new rp((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new ip((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9364,7 +9513,7 @@ var Ih = class {
 		return this.store.get().role;
 	}
 	get people() {
-		return pe(this.store.get());
+		return fe(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -9376,7 +9525,7 @@ var Ih = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Rh(this.store.get());
+		return tg(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9388,13 +9537,13 @@ var Ih = class {
 		return this.publishing.set(e, t);
 	}
 	devices() {
-		return Ne();
+		return Me();
 	}
 	async use(e, { id: t }) {
-		xe(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
+		be(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = Lh(t, n), i = new tp(e, (t) => {
+		let r = eg(t, n), i = new np(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9402,7 +9551,7 @@ var Ih = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(ge(this.store.get()), Lh(e, t))?.track ?? null;
+		return this.find(he(this.store.get()), eg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9420,7 +9569,7 @@ var Ih = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", Rh(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", tg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9436,7 +9585,7 @@ var Ih = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = ge(e);
+		let t = he(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -9451,8 +9600,8 @@ var Ih = class {
 			track: r
 		};
 	}
-}, Lh = (e, t) => t === "screen" ? `${e}/screen` : e, Rh = ({ link: e, media: t }) => ({
+}, eg = (e, t) => t === "screen" ? `${e}/screen` : e, tg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, Ih as Meeting, r as SottoRoom, Fh as join };
+export { i as Failure, $h as Meeting, r as SottoRoom, Qh as join };
