@@ -32,6 +32,7 @@ type environment struct {
 type commands struct {
 	Serve     serveCommand     `cmd:"" help:"Run the appliance. No flags are needed on a laptop."`
 	TURN      turnOnlyCommand  `cmd:"" name:"turn" help:"Run only the TURN relay, with no other port open."`
+	SIP       sipCommand       `cmd:"" name:"sip" help:"Run and back up a SIP gateway, apart from the appliance."`
 	Bench     bench.Commands   `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
 	KMS       kmsCommand       `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
 	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`

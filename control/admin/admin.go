@@ -48,6 +48,8 @@ type Config struct {
 	RecordingLibrary RecordingLibrary
 	// LiveStreams serves /admin/v1/conferences/{room}/stream; nil finds no meeting.
 	LiveStreams LiveStreams
+	// SIP serves everything under /admin/v1/sip/, after the token has been checked; nil responds with 404.
+	SIP http.Handler
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
 	// Upgrader upgrades nodes in place; nil finds no node.
@@ -111,6 +113,9 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 		w.Header().Set("Content-Type", "application/openapi+json")
 		_, _ = w.Write(description) // a client that went away is none of ours
 	})
+	if cfg.SIP != nil {
+		protected.Handle("/admin/v1/sip/", cfg.SIP)
+	}
 	protected.HandleFunc("/admin/", func(w http.ResponseWriter, r *http.Request) {
 		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, "GET /admin/v1/openapi.json lists the available resources").Write(w)
 	})

@@ -35,6 +35,7 @@ type Static struct {
 	Recording  Recording  `toml:"recording" doc:"Recording of meetings to disk at the request of a host. All participants see that a meeting is being recorded."`
 	Streaming  Streaming  `toml:"streaming" doc:"Live streams of meetings to RTMP and HLS destinations, which need ffmpeg. All participants see that a meeting is being broadcast."`
 	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
+	SIP        SIP        `toml:"sip" doc:"The SIP gateway, through which telephones join meetings. Trunks, routes and the dial-out policy are managed with sotto ctl sip."`
 	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
 	KMS        KMS        `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
@@ -170,7 +171,7 @@ type Backup struct {
 
 // Webhooks lists the receivers of meeting events.
 type Webhooks struct {
-	URLs []string `toml:"urls" secret:"true" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, or a recording starts or stops. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
+	URLs []string `toml:"urls" secret:"true" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, a recording starts or stops, a telephone call ends, or a fraud rule triggers. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
 }
 
 // KMS selects the key service that the server relays clients to.
@@ -237,6 +238,7 @@ func Default() Config {
 			Recording:  Recording{MaxBytes: 50 << 30},
 			Messaging:  defaultMessaging(),
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2},
+			SIP:        defaultSIP(),
 			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
 			Webhooks:   Webhooks{URLs: []string{}},
 			KMS:        KMS{Domain: "localhost", Peers: []string{}},

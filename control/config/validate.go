@@ -66,7 +66,7 @@ func (c Config) validate() []Problem {
 		wrong("media.shards", "%d: want 0 to 256", n)
 	}
 	databases := map[string]string{} // key by URL
-	for _, db := range [][2]string{{"store.database", c.Store.Database}, {"kms.database", c.KMS.Database}, {"identity.database", c.Identity.Database}} {
+	for _, db := range [][2]string{{"store.database", c.Store.Database}, {"kms.database", c.KMS.Database}, {"identity.database", c.Identity.Database}, {"sip.database", c.SIP.Database}} {
 		switch key, d := db[0], db[1]; {
 		case d == "":
 		case !strings.HasPrefix(d, "postgres://") && !strings.HasPrefix(d, "postgresql://"):
@@ -91,6 +91,7 @@ func (c Config) validate() []Problem {
 		wrong("recording.max_bytes", "%d: want 0 or more", n)
 	}
 	c.Streaming.validate(wrong)
+	c.SIP.validate(wrong)
 	c.Messaging.validate(wrong)
 	c.Backup.validate(wrong)
 	for _, w := range c.Webhooks.URLs {

@@ -231,6 +231,9 @@ func (a *appliance) start(ctx context.Context) error {
 	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
+	if err := attachSIPGateway(a); err != nil {
+		return err
+	}
 	superviseLiveStreams(a)
 	a.group.Go("database monitor", a.meetings.database.Run)
 	a.group.Go("https certificate", a.cert.Watch)
@@ -286,6 +289,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
+	cfg.SIP, cfg.Metrics = newSIPAdmin(a.meetings), includeSIPMetrics(cfg.Metrics, a.cfg.SIP, a.dir)
 	cfg.RecordingLibrary, cfg.LiveStreams = a.meetings.library, a.meetings.live
 	if a.routing != nil {
 		cfg.Drains = a.replicas.drains
@@ -295,7 +299,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 }
 
 func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
-	schedule, services := backups.ScheduleOf(a.cfg.Backup), childServices(a.cfg, a.dir)
+	schedule, services := backups.ScheduleOf(a.cfg.Backup), append(childServices(a.cfg, a.dir), listSIPServices(a.cfg, a.dir)...)
 	a.passRole(services)
 	if err := a.announceToUnits(); err != nil {
 		return err

@@ -34,7 +34,7 @@ type phones struct {
 // openPhones serves the gateways' link. routes is nil on a single node.
 func openPhones(m *meetings, seed token.Seed, routes *routing, mux *http.ServeMux, log *slog.Logger, metrics *obs.Metrics) *phones {
 	p := &phones{meetings: m, token: phonelink.DeriveToken(seed), log: log}
-	p.receive = func(e phonelink.Event) { log.Debug("sip: gateway event", "type", e.Type) }
+	p.receive = sipEvents{m, log}.receiveEvent
 	p.hub = phonelink.NewHub(phonelink.HubConfig{Token: p.token, Resolve: p.resolve, Receive: func(e phonelink.Event) { p.receive(e) }, Log: log})
 	if p.gateways = p.hub; routes != nil {
 		p.gateways = newClusterGateways(p.hub, routes)

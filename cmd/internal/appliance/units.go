@@ -27,7 +27,7 @@ func PrepareUnits(cfg config.Config, dir, specDir string, log *slog.Logger) erro
 }
 
 func describeUnits(cfg config.Config, dir string, log *slog.Logger) (specs []units.Spec, err error) {
-	services := childServices(cfg, dir)
+	services := append(childServices(cfg, dir), listSIPServices(cfg, dir)...)
 	if err := backups.ScheduleOf(cfg.Backup).ConfigureServices(services, dir, log); err != nil {
 		return nil, err
 	}
@@ -46,6 +46,8 @@ func listSharedSockets(s supervisor.Service) []string {
 	switch s.Name {
 	case "kms":
 		return []string{datadir.KMSSocket(s.Dirs[0]), datadir.KMSAccountsSocket(s.Dirs[0])}
+	case "sip":
+		return []string{s.ReadySocket, sipAttachSocket(s.Dirs[0])}
 	case "identity":
 		return nil // they have a directory of their own
 	}

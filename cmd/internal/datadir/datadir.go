@@ -67,13 +67,15 @@ func CoreStore(data string, cfg config.Config) store.Config {
 	}
 }
 
-// OfService returns the data directory of "core", "kms" or "identity" within an appliance.
+// OfService returns the data directory of "core", "kms", "identity" or "sip" within an appliance.
 func OfService(data, name string) string {
 	switch name {
 	case "kms":
 		return KMS(data)
 	case "identity":
 		return Identity(data)
+	case "sip":
+		return SIP(data)
 	}
 	return data
 }

@@ -21,11 +21,12 @@ const (
 	KindCore     Kind = "core"
 	KindKMS      Kind = "kms"
 	KindIdentity Kind = "identity"
+	KindSIP      Kind = "sip"
 )
 
 // Title returns the name of the service in messages.
 func (k Kind) Title() string {
-	return map[Kind]string{KindCore: "the appliance", KindKMS: "the KMS", KindIdentity: "the identity service"}[k]
+	return map[Kind]string{KindCore: "the appliance", KindKMS: "the KMS", KindIdentity: "the identity service", KindSIP: "the SIP gateway"}[k]
 }
 
 // command returns the command line that applies verb to the service.
@@ -41,7 +42,7 @@ func Detect(dir string) Kind {
 	if kind := detectByFiles(dir); kind != KindUnknown {
 		return kind
 	}
-	for _, service := range []Kind{KindKMS, KindIdentity} {
+	for _, service := range []Kind{KindKMS, KindIdentity, KindSIP} {
 		if detectByFiles(filepath.Join(dir, string(service))) == service {
 			return KindCore // A service was restored before the appliance.
 		}
@@ -62,6 +63,8 @@ func detectByFiles(dir string) Kind {
 	switch {
 	case has("core.db"), has("owner-token"), has("admin/token"):
 		return KindCore
+	case has("sip.db"), has(SIPSecretKey):
+		return KindSIP
 	case has("kms.db"):
 		return KindKMS
 	case has("identity.db"), has("static-seed") && has("seed"):
@@ -120,6 +123,8 @@ func ofDomains(domains []string) Kind {
 		switch {
 		case domain == "signaling":
 			return KindCore
+		case domain == "sip":
+			return KindSIP
 		case domain == "identity":
 			return KindIdentity
 		case strings.HasPrefix(domain, "kms_"):

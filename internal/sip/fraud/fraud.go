@@ -174,7 +174,7 @@ func (g *Guard) evaluateRequest(ctx context.Context, req Request) (permit Permit
 		return d.state
 	})
 	if err != nil {
-		g.cfg.Log.Warn("dial-out refused: database unavailable", "error", err)
+		g.cfg.Log.Warn("dial-out refused: database unavailable", "err", err)
 		return permit, &Refusal{Code: CodeUnavailable, Message: "the gateway's database is unavailable", Status: 503}
 	}
 	for _, f := range d.findings {

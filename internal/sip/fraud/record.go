@@ -46,11 +46,11 @@ func (g *Guard) Run(ctx context.Context) error {
 		case <-g.queued:
 		case <-renew:
 			if err := g.renewPermits(ctx); err != nil && ctx.Err() == nil {
-				g.cfg.Log.Warn("renewing dial-out permits failed", "error", err)
+				g.cfg.Log.Warn("renewing dial-out permits failed", "err", err)
 			}
 		}
 		if err := g.storeQueued(ctx); err != nil && ctx.Err() == nil {
-			g.cfg.Log.Warn("storing CDRs failed, will retry", "error", err)
+			g.cfg.Log.Warn("storing CDRs failed, will retry", "err", err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)

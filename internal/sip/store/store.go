@@ -67,6 +67,7 @@ type Config struct {
 type Store struct {
 	db        *db.Store
 	aead      cipher.AEAD
+	id        string
 	shared    bool
 	retention time.Duration
 	log       *slog.Logger
@@ -95,7 +96,12 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		return nil, err
 	}
 	err = s.db.Update(ctx, func(tx *db.Tx) error {
-		_, err := tx.Exec(insertState, s.aead.Seal(nil, nil, nil, []byte(keyCheckLabel)))
+		if _, err := tx.Exec(insertState, s.aead.Seal(nil, nil, nil, []byte(keyCheckLabel))); err != nil {
+			return err
+		}
+		var check []byte
+		err := tx.One(selectState, nil, new(int64), &check)
+		s.id = fmt.Sprintf("%.8x", check) // its nonce is random
 		return err
 	})
 	if err == nil {
@@ -106,6 +112,9 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	}
 	return s, nil
 }
+
+// ID identifies the database. Gateways that share one have the same ID.
+func (s *Store) ID() string { return s.id }
 
 // Snapshot returns the current settings.
 func (s *Store) Snapshot() *Snapshot { return s.snapshot.Load() }
@@ -143,7 +152,7 @@ func (s *Store) Run(ctx context.Context) error {
 			prune.Reset(pruneInterval)
 		}
 		if err != nil && ctx.Err() == nil {
-			s.log.Warn("SIP database maintenance failed", "error", err)
+			s.log.Warn("SIP database maintenance failed", "err", err)
 		}
 	}
 }

@@ -1,0 +1,164 @@
+package sipapi
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/internal/sip/store"
+)
+
+// CDRPage is one page of CDRs, newest first.
+type CDRPage struct {
+	CDRs []store.CDR `json:"cdrs" nullable:"false"`
+	Next string      `json:"next,omitempty" doc:"Cursor of the next page; absent on the last."`
+}
+
+// CDRQuery holds the filters of the CDR list and export.
+type CDRQuery struct {
+	Since     time.Time `query:"since" doc:"Only calls that started at or after this time."`
+	Until     time.Time `query:"until" doc:"Only calls that started before this time."`
+	Direction string    `query:"direction" enum:"inbound,outbound"`
+	Trunk     string    `query:"trunk" maxLength:"64"`
+	Room      string    `query:"room" maxLength:"64"`
+	Number    string    `query:"number" maxLength:"128" doc:"Calling or called number."`
+}
+
+type cdrPageQuery struct {
+	CDRQuery
+	Cursor string `query:"cursor" maxLength:"128"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+}
+
+func (h handlers) buildFilter(q CDRQuery) store.CDRFilter {
+	return store.CDRFilter{
+		Since: q.Since, Until: q.Until, Direction: q.Direction, Trunk: q.Trunk, Room: q.Room,
+		Number: h.Store.Snapshot().Normalize(q.Trunk, q.Number),
+	}
+}
+
+func (h handlers) registerCDRs() {
+	register(h, "list-sip-cdrs", http.MethodGet, "/cdrs", "List call detail records, newest first", func(ctx context.Context, in *cdrPageQuery) (*body[CDRPage], error) {
+		filter := h.buildFilter(in.CDRQuery)
+		filter.Cursor, filter.Limit = in.Cursor, in.Limit
+		page, next, err := h.Store.CDRs(ctx, filter)
+		return &body[CDRPage]{CDRPage{copyList(page), next}}, err
+	})
+	register(h, "export-sip-cdrs", http.MethodGet, "/cdrs.csv", "Export call detail records as CSV (RFC 4180)", func(ctx context.Context, in *CDRQuery) (*huma.StreamResponse, error) {
+		filter := h.buildFilter(*in)
+		page, next, err := h.Store.CDRs(ctx, filter)
+		filter.Cursor = next
+		return &huma.StreamResponse{Body: func(out huma.Context) {
+			out.SetHeader("Content-Type", "text/csv; charset=utf-8")
+			out.SetHeader("Content-Disposition", `attachment; filename="cdrs.csv"`)
+			if err := h.writeCSV(ctx, out.BodyWriter(), page, filter); err != nil {
+				h.Log.Warn("CDR export failed", "err", err)
+				panic(http.ErrAbortHandler) // a truncated export must not look complete
+			}
+		}}, err
+	})
+}
+
+// writeCSV writes the first page, and the remaining pages if the filter has a cursor.
+func (h handlers) writeCSV(ctx context.Context, out io.Writer, page []store.CDR, filter store.CDRFilter) (err error) {
+	w := csv.NewWriter(out)
+	w.UseCRLF = true
+	var row []string
+	for _, column := range listColumns(store.CDR{}) {
+		row = append(row, column.name)
+	}
+	if err := w.Write(row); err != nil {
+		return err
+	}
+	for {
+		for _, c := range page {
+			for i, column := range listColumns(c) {
+				row[i] = formatCell(column.value)
+			}
+			if err := w.Write(row); err != nil {
+				return err
+			}
+		}
+		if filter.Cursor == "" {
+			w.Flush()
+			return w.Error()
+		}
+		if page, filter.Cursor, err = h.Store.CDRs(ctx, filter); err != nil {
+			return err
+		}
+	}
+}
+
+type column struct {
+	name  string
+	value any
+}
+
+// listColumns returns a CDR's cells. New columns go at the end.
+func listColumns(c store.CDR) []column {
+	s, m := c.Signaling, c.Media
+	return []column{
+		{"id", c.ID},
+		{"started_at", c.StartedAt},
+		{"ringing_at", c.RingingAt},
+		{"answered_at", c.AnsweredAt},
+		{"ended_at", c.EndedAt},
+		{"bill_seconds", c.BillSeconds},
+		{"direction", c.Direction},
+		{"from", c.From},
+		{"to", c.To},
+		{"trunk", c.Trunk},
+		{"account", c.Account},
+		{"user", c.User},
+		{"room", c.Room},
+		{"encrypted", c.Encrypted},
+		{"status", c.Status},
+		{"reason", c.Reason},
+		{"q850", c.Q850},
+		{"ended_by", c.EndedBy},
+		{"code_attempts", c.CodeAttempts},
+		{"fraud_rules", strings.Join(c.FraudRules, " ")},
+		{"gateway", c.Gateway},
+		{"call_id", c.CallID},
+		{"transport", s.Transport},
+		{"tls", s.TLS},
+		{"peer", s.Peer},
+		{"user_agent", s.UserAgent},
+		{"asserted_identity", s.Asserted},
+		{"diversion", s.Diversion},
+		{"trunk_tries", s.TrunkTries},
+		{"codec", m.Codec},
+		{"srtp", m.SRTP},
+		{"packets_sent", m.PacketsSent},
+		{"packets_received", m.PacketsReceived},
+		{"packets_lost", m.PacketsLost},
+		{"jitter_seconds", m.JitterSeconds},
+		{"rtt_seconds", m.RTTSeconds},
+	}
+}
+
+// formatCell puts an apostrophe before text that a spreadsheet would evaluate as a formula. Callers
+// choose their own From and User-Agent. An E.164 number is harmless and stays as it is.
+func formatCell(value any) string {
+	switch v := value.(type) {
+	case time.Time:
+		if v.IsZero() {
+			return ""
+		}
+		return v.UTC().Format("2006-01-02T15:04:05.000Z")
+	case float64:
+		return fmt.Sprintf("%.6f", v)
+	case string:
+		isNumber := strings.Trim(strings.TrimPrefix(v, "+"), "0123456789") == ""
+		if !isNumber && strings.IndexAny(strings.TrimSpace(v), "=+-@＝＋－＠") == 0 {
+			return "'" + v
+		}
+	}
+	return fmt.Sprint(value)
+}

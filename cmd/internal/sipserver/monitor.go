@@ -1,0 +1,73 @@
+package sipserver
+
+import (
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sip/phonelink"
+	"github.com/sotto-edge/sotto/kms/door"
+)
+
+// monitor serves /livez, /readyz and /metrics. A gateway is ready while its ports are open and it is
+// connected to the appliance.
+type monitor struct {
+	metrics *obs.Metrics
+	handler *http.ServeMux
+	link    atomic.Pointer[phonelink.Link] // nil while starting
+}
+
+func newMonitor(version string) *monitor {
+	m := &monitor{metrics: obs.NewMetrics(version), handler: http.NewServeMux()}
+	m.handler.Handle("GET /metrics", m.metrics.Handler())
+	m.handler.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	m.handler.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		switch link := m.link.Load(); {
+		case link == nil:
+			http.Error(w, "starting", http.StatusServiceUnavailable)
+		case !link.Connected():
+			http.Error(w, "not connected to the server", http.StatusServiceUnavailable)
+		default:
+			fmt.Fprintln(w, "ok")
+		}
+	})
+	return m
+}
+
+func (m *monitor) watchLink(link *phonelink.Link) {
+	m.metrics.GaugeFunc("sotto_sip_server_connected", "1 if the gateway is connected to the server, otherwise 0.", func() float64 {
+		if link.Connected() {
+			return 1
+		}
+		return 0
+	})
+	m.metrics.CounterFunc("sotto_sip_events_dropped_total", "CDR and alert events that the gateway could not deliver to the server.",
+		func() float64 { return float64(link.DroppedEvents()) })
+	m.link.Store(link)
+}
+
+func (m *monitor) serveSocket(group *run.Group, path string, log *slog.Logger) error {
+	l, err := door.Unix(path)
+	if err != nil {
+		return err
+	}
+	group.Go("operator socket", httpserver.Service(l, m.handler, log))
+	return nil
+}
+
+func (m *monitor) serveTCP(group *run.Group, address string, log *slog.Logger) error {
+	if address == "" {
+		return nil
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return fmt.Errorf("sip.metrics_listen: %w", err)
+	}
+	group.Go("metrics", httpserver.Service(l, m.handler, log))
+	return nil
+}

@@ -1,0 +1,240 @@
+// Package sipserver composes the process of the SIP gateway. [Run] runs a gateway from a
+// configuration file, and [RunChild] one that gets its settings from an appliance.
+package sipserver
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sip/fraud"
+	"github.com/sotto-edge/sotto/internal/sip/gateway"
+	"github.com/sotto-edge/sotto/internal/sip/phonelink"
+	"github.com/sotto-edge/sotto/internal/sip/store"
+	db "github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+// Types of the events that a gateway reports to the appliance.
+const (
+	EventCallEnded  = "sip.call.ended"  // its data is a store.CDR
+	EventFraudAlert = "sip.fraud.alert" // its data is a fraud.Alert
+)
+
+// Config configures a gateway process.
+type Config struct {
+	Dir     string // the gateway's own data directory
+	Backups backups.Schedule
+	Version string
+	Stdout  io.Writer // receives the start-up banner of Run
+	Log     *slog.Logger
+}
+
+// process holds the components of a running gateway.
+type process struct {
+	Config
+	settings    config.SIP
+	server      phonelink.Config
+	certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+
+	// group outlives the gateway, so that the CDRs of its last calls are stored and reported.
+	group   *run.Group
+	monitor *monitor
+}
+
+// Run serves a gateway that connects to settings.ServerURL, until the context ends or a component
+// fails.
+func Run(ctx context.Context, cfg Config, settings config.SIP) error {
+	if settings.ServerURL == "" || settings.ServerToken == "" {
+		return errors.New("sip: a separate gateway needs sip.server_url, and sip.server_token from `sotto ctl sip token`")
+	}
+	return withProcess(ctx, cfg, func(ctx context.Context, p *process) (err error) {
+		p.settings = settings
+		p.server = phonelink.Config{URL: settings.ServerURL, Token: settings.ServerToken, TLS: &tls.Config{MinVersion: tls.VersionTLS12}}
+		if settings.ServerCAFile != "" {
+			if p.server.TLS.RootCAs, err = certfile.LoadPool(settings.ServerCAFile); err != nil {
+				return fmt.Errorf("sip.server_ca_file: %w", err)
+			}
+		}
+		if settings.TLSListen != "" {
+			source, err := tlscert.New(tlscert.Config{
+				Files: tlscert.Files{Cert: settings.CertFile, Key: settings.KeyFile},
+				Dir:   datadir.TLS(p.Dir), Names: strings.Fields(settings.Domain + " " + settings.PublicAddress),
+			}, p.Log)
+			if err != nil {
+				return err
+			}
+			p.certificate = source.TLSConfig().GetCertificate
+			p.group.Go("certificate", source.Watch)
+		}
+		return p.serve(ctx)
+	})
+}
+
+// withProcess locks the data directory, opens the operator socket and calls serve with a context
+// that also ends when a component fails.
+func withProcess(ctx context.Context, cfg Config, serve func(context.Context, *process) error) (err error) {
+	if kind := datadir.Detect(cfg.Dir); kind != datadir.KindUnknown && kind != datadir.KindSIP {
+		return fmt.Errorf("sip: %s is the data directory of %s: the gateway needs its own", cfg.Dir, kind.Title())
+	}
+	lock, err := supervisor.Lock(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	p := &process{Config: cfg, group: run.NewGroup(context.WithoutCancel(ctx)), monitor: newMonitor(cfg.Version)}
+	defer func() { err = errors.Join(err, p.group.Stop()) }()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(p.group.Context(), cancel)()
+	if err := p.monitor.serveSocket(p.group, filepath.Join(cfg.Dir, datadir.SIPOpsSocket), cfg.Log); err != nil {
+		return err
+	}
+	return serve(ctx, p)
+}
+
+// serve runs the gateway, and stops its calls, then the CDR queue, the link and the database.
+func (p *process) serve(ctx context.Context) (err error) {
+	if p.settings.Name == "" {
+		if p.settings.Name, err = os.Hostname(); err != nil {
+			return fmt.Errorf("sip.name: %w", err)
+		}
+	}
+	if err := p.monitor.serveTCP(p.group, p.settings.MetricsListen, p.Log); err != nil {
+		return err
+	}
+	database, err := p.openStore(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, database.Close()) }()
+	p.server.Log = p.Log
+	link, err := phonelink.New(p.server)
+	if err != nil {
+		return err
+	}
+	guard := fraud.New(fraud.Config{
+		Store: database, Gateway: p.settings.Name, Log: p.Log,
+		OnAlert: func(a fraud.Alert) { p.reportEvent(link, EventFraudAlert, a.Room, a) },
+		OnCDR:   func(c store.CDR) { p.reportEvent(link, EventCallEnded, c.Room, c) },
+	})
+	cfg := p.describeGateway()
+	cfg.Store, cfg.Guard, cfg.Link = database, guard, link
+	g, err := gateway.New(cfg)
+	if err != nil {
+		return err
+	}
+
+	metrics := p.monitor.metrics
+	g.Expose(metrics)
+	obs.Expose(metrics, "sotto_sip", func() (fraud.Stats, error) { return guard.Stats(), nil })
+	obs.Expose(metrics, "sotto_sip_store", func() (db.Stats, error) { return database.Stats(), nil })
+	p.monitor.watchLink(link)
+
+	info := sipapi.GatewayInfo{Name: p.settings.Name, Version: p.Version, Database: database.ID(), StartedAt: time.Now().UTC()}
+	plain, secure := g.Addrs()
+	info.Listen, info.TLSListen = formatAddr(plain), formatAddr(secure)
+	api := sipapi.New(sipapi.Config{Store: database, Gateway: g, Info: info, Log: p.Log})
+
+	services, records := run.NewGroup(p.group.Context()), run.NewGroup(p.group.Context())
+	defer func() { err = errors.Join(err, records.Stop(), services.Stop()) }()
+	services.Go("link", func(ctx context.Context) error { return link.Run(ctx, phonelink.Handlers{Dialer: g, Admin: api}) })
+	services.Go("database", database.Run)
+	records.Go("records", guard.Run)
+
+	calls := run.NewGroup(ctx)
+	defer context.AfterFunc(services.Context(), func() { _ = calls.Stop() })() // Wait returns the same error
+	calls.Go("gateway", g.Run)
+	if err := p.Backups.Start(calls, backups.SIP(p.Dir, p.settings.Database), p.Version, p.Log); err != nil {
+		return errors.Join(err, calls.Stop())
+	}
+	p.Log.Info("SIP gateway started", "name", info.Name, "listen", info.Listen, "tls_listen", info.TLSListen)
+	p.printBanner(info)
+	return calls.Wait()
+}
+
+func formatAddr(addr netip.AddrPort) string {
+	if !addr.IsValid() {
+		return ""
+	}
+	return addr.String()
+}
+
+func (p *process) openStore(ctx context.Context) (_ *store.Store, err error) {
+	secret, source := p.settings.SecretKey, "sip.secret_key"
+	if secret == "" {
+		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
+		if secret, err = token.LoadLine(source, func() string { return id.Secret() + id.Secret() }); err != nil {
+			return nil, err
+		}
+	}
+	database, err := store.Open(ctx, store.Config{
+		Database:  datadir.SIPStore(p.Dir, p.settings.Database).Database,
+		Key:       sha256.Sum256([]byte("sotto sip secrets\x00" + secret)),
+		Retention: time.Duration(p.settings.KeepDays) * 24 * time.Hour, Log: p.Log,
+	})
+	if errors.Is(err, store.ErrWrongKey) {
+		return nil, fmt.Errorf("%w: check %s", err, source)
+	}
+	return database, err
+}
+
+func (p *process) describeGateway() gateway.Config {
+	s := p.settings
+	public, _ := netip.ParseAddr(s.PublicAddress) // not valid if empty
+	cfg := gateway.Config{
+		Name: s.Name, Realm: s.Domain, DirectDial: s.DirectDial, Codecs: s.Codecs, Language: s.Language,
+		PromptDir: s.PromptDir, MaxCalls: s.MaxCalls, MediaTimeout: time.Duration(s.MediaTimeout) * time.Second, Logger: p.Log,
+		Network: gateway.Network{
+			Listen: s.Listen, ListenTLS: s.TLSListen, PublicAddress: public, Certificate: p.certificate,
+			MinRTPPort: uint16(s.FirstPort), MaxRTPPort: uint16(s.LastPort),
+		},
+	}
+	if server, err := url.Parse(p.server.URL); err == nil {
+		cfg.Realm = cmp.Or(cfg.Realm, server.Hostname())
+	}
+	if _, port, err := net.SplitHostPort(s.Listen); err == nil && s.DirectDial && s.Domain != "" && port != "0" {
+		cfg.SIPHost = strings.TrimSuffix(s.Domain+":"+port, ":5060")
+	}
+	return cfg
+}
+
+func (p *process) reportEvent(link *phonelink.Link, kind, room string, data any) {
+	body, err := json.Marshal(data)
+	if err != nil {
+		p.Log.Error("event not reported", "type", kind, "err", err)
+		return
+	}
+	link.Report(phonelink.Event{Type: kind, Room: room, Data: body})
+}
+
+func (p *process) printBanner(info sipapi.GatewayInfo) {
+	if p.Stdout == nil {
+		return
+	}
+	fmt.Fprintf(p.Stdout, "\n  SIP gateway %s\n\n  UDP and TCP  %s\n  TLS          %s\n  Server       %s\n  Data         %s\n  Press Ctrl-C to stop.\n\n",
+		info.Name, cmp.Or(info.Listen, "off"), cmp.Or(info.TLSListen, "off"), p.server.URL, p.Dir)
+}

@@ -1,0 +1,279 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sip/store"
+)
+
+type sipCommands struct {
+	Gateway string `help:"Name of the gateway to manage, if several with separate databases are connected." placeholder:"NAME"`
+
+	Status sipStatus `cmd:"" default:"1" help:"List the connected gateways and the state of their trunks."`
+	Token  sipToken  `cmd:"" help:"Print the token with which a separate gateway connects."`
+	Trunks struct {
+		List   sipTrunksList   `cmd:"" default:"1" help:"List trunks."`
+		Get    sipTrunksGet    `cmd:"" help:"Show a trunk."`
+		Set    sipTrunksSet    `cmd:"" help:"Create a trunk, or change some of its settings."`
+		Delete sipTrunksDelete `cmd:"" help:"Delete a trunk."`
+	} `cmd:"" help:"Manage the connections to carriers and PBXs."`
+	Routes struct {
+		List   sipRoutesList   `cmd:"" default:"1" help:"List routes."`
+		Set    sipRoutesSet    `cmd:"" help:"Create a route, or change some of its settings."`
+		Delete sipRoutesDelete `cmd:"" help:"Delete a route."`
+	} `cmd:"" help:"Manage dial-in numbers and outbound routes."`
+	Accounts struct {
+		List   sipAccountsList   `cmd:"" default:"1" help:"List accounts."`
+		Set    sipAccountsSet    `cmd:"" help:"Create an account, or change some of its settings."`
+		Delete sipAccountsDelete `cmd:"" help:"Delete an account."`
+	} `cmd:"" help:"Manage the accounts of desk phones and room systems."`
+	Registrations sipRegistrations `cmd:"" help:"List the contacts that accounts have registered."`
+	Policy        struct {
+		Get sipPolicyGet `cmd:"" default:"1" help:"Show the policy."`
+		Set sipPolicySet `cmd:"" help:"Change some settings of the policy."`
+	} `cmd:"" help:"Manage the destinations, caps and fraud rules of dial-out."`
+	Blocks struct {
+		List   sipBlocksList   `cmd:"" default:"1" help:"List active blocks."`
+		Add    sipBlocksAdd    `cmd:"" help:"Block a user, a destination or a caller."`
+		Delete sipBlocksDelete `cmd:"" help:"Delete a block."`
+	} `cmd:"" help:"Manage blocks, including those of fraud rules."`
+	Calls struct {
+		List     sipCallsList     `cmd:"" default:"1" help:"List calls in progress."`
+		End      sipCallsEnd      `cmd:"" help:"Hang up a call."`
+		Transfer sipCallsTransfer `cmd:"" help:"Transfer a call out of its meeting."`
+	} `cmd:"" help:"Manage calls in progress."`
+	CDRs sipCDRs `cmd:"" name:"cdrs" help:"List call detail records, newest first, or export them as CSV."`
+}
+
+// buildPath returns the path of a resource below /admin/v1, for the selected gateway.
+func (s *sipCommands) buildPath(query url.Values, segments ...string) string {
+	path := "/sip"
+	for _, segment := range segments {
+		path += "/" + url.PathEscape(segment)
+	}
+	if query == nil {
+		query = url.Values{}
+	}
+	if s.Gateway != "" {
+		query.Set("gateway", s.Gateway)
+	}
+	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
+}
+
+// showSIP prints a resource of the SIP admin API.
+func showSIP[T any](c *ctlCommand, env environment, show func(io.Writer, T), segments ...string) error {
+	var out T
+	return c.call(env, http.MethodGet, c.SIP.buildPath(nil, segments...), nil, &out, func(w io.Writer) { show(w, out) })
+}
+
+func deleteSIP(c *ctlCommand, env environment, done string, segments ...string) error {
+	return c.call(env, http.MethodDelete, c.SIP.buildPath(nil, segments...), nil, nil, printLine(done))
+}
+
+// printRow prints table cells, with a dash for an empty one and quotes around unprintable text.
+func printRow(w io.Writer, cells ...any) {
+	texts := make([]string, len(cells))
+	for i, cell := range cells {
+		text := fmt.Sprint(cell)
+		if t, ok := cell.(time.Time); ok {
+			if text = ""; !t.IsZero() {
+				text = t.Local().Format(time.DateTime)
+			}
+		}
+		if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsGraphic(r) }) {
+			text = strconv.Quote(text)
+		}
+		texts[i] = cmp.Or(text, "-")
+	}
+	fmt.Fprintln(w, strings.Join(texts, "\t"))
+}
+
+type (
+	sipStatus        struct{}
+	sipToken         struct{}
+	sipRegistrations struct{}
+	sipCallsList     struct{}
+	sipCallsEnd      struct {
+		ID string `arg:"" help:"Call ID."`
+	}
+	sipCallsTransfer struct {
+		ID     string `arg:"" help:"Call ID."`
+		Target string `arg:"" help:"SIP URI or telephone number."`
+	}
+)
+
+// Run lists the gateways.
+func (sipStatus) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.GatewayList) {
+		if len(list.Gateways) == 0 {
+			fmt.Fprintln(w, "no SIP gateway is connected to this node")
+			return
+		}
+		fmt.Fprintln(w, "GATEWAY\tUDP/TCP\tTLS\tCALLS\tSTARTED")
+		for _, g := range list.Gateways {
+			printRow(w, g.Name, g.Listen, g.TLSListen, g.Calls, g.StartedAt)
+		}
+		header := "\nGATEWAY\tTRUNK\tSTATE\tREGISTERED\tCALLS\tERROR\n"
+		for _, g := range list.Gateways {
+			for _, t := range g.Trunks {
+				fmt.Fprint(w, header)
+				header = ""
+				printRow(w, g.Name, t.Name, t.State, t.Registered, t.Calls, t.Error)
+			}
+		}
+	}, "gateways")
+}
+
+// Run prints the gateway token.
+func (sipToken) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, body map[string]string) { fmt.Fprintln(w, body["token"]) }, "token")
+}
+
+// Run lists the registered contacts.
+func (sipRegistrations) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.RegistrationList) {
+		fmt.Fprintln(w, "USERNAME\tCONTACT\tSOURCE\tEXPIRES\tUSER AGENT")
+		for _, r := range list.Registrations {
+			printRow(w, r.Username, r.Contact, r.Source, r.ExpiresAt, r.UserAgent)
+		}
+	}, "registrations")
+}
+
+// Run lists the calls in progress.
+func (sipCallsList) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.CallList) {
+		fmt.Fprintln(w, "ID\tSTARTED\tDIRECTION\tSTATE\tFROM\tTO\tTRUNK\tCODEC\tROOM")
+		for _, call := range list.Calls {
+			printRow(w, call.ID, call.StartedAt, call.Direction, call.State, call.From, call.To, call.Trunk, call.Media.Codec, call.Room)
+		}
+	}, "calls")
+}
+
+// Run hangs up a call.
+func (v sipCallsEnd) Run(c *ctlCommand, env environment) error {
+	return deleteSIP(c, env, "ended", "calls", v.ID)
+}
+
+// Run transfers a call.
+func (v sipCallsTransfer) Run(c *ctlCommand, env environment) error {
+	path := c.SIP.buildPath(nil, "calls", v.ID, "transfer")
+	return c.call(env, http.MethodPost, path, sipapi.Transfer{Target: v.Target}, nil, printLine("transferred"))
+}
+
+type (
+	sipBlocksList   struct{}
+	sipBlocksDelete struct {
+		Kind  string `arg:"" enum:"user,destination,caller" help:"user, destination or caller."`
+		Value string `arg:"" help:"A user as in CDRs, or an E.164 prefix."`
+	}
+	sipBlocksAdd struct {
+		sipBlocksDelete
+		For    time.Duration `help:"Duration of the block (default: until it is deleted)." placeholder:"24h"`
+		Reason string        `help:"Note for other administrators." placeholder:"TEXT"`
+	}
+)
+
+// Run lists the active blocks.
+func (sipBlocksList) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.BlockList) {
+		fmt.Fprintln(w, "KIND\tVALUE\tCREATED\tEXPIRES\tRULE\tREASON")
+		for _, b := range list.Blocks {
+			printRow(w, b.Kind, b.Value, b.CreatedAt, b.ExpiresAt, b.Rule, b.Reason)
+		}
+	}, "blocks")
+}
+
+// Run adds a block.
+func (v sipBlocksAdd) Run(c *ctlCommand, env environment) error {
+	block := store.Block{Kind: v.Kind, Value: v.Value, Reason: v.Reason}
+	if v.For != 0 {
+		block.ExpiresAt = time.Now().Add(v.For).UTC()
+	}
+	return c.call(env, http.MethodPost, c.SIP.buildPath(nil, "blocks"), block, nil, printLine("blocked"))
+}
+
+// Run deletes a block.
+func (v sipBlocksDelete) Run(c *ctlCommand, env environment) error {
+	return deleteSIP(c, env, "deleted", "blocks", v.Kind, v.Value)
+}
+
+type sipCDRs struct {
+	Since     string `help:"Only calls that started at or after this time: a date (local time), an RFC 3339 time, or a duration ago such as 24h." placeholder:"TIME"`
+	Until     string `help:"Only calls that started before this time." placeholder:"TIME"`
+	Direction string `enum:",inbound,outbound" default:"" help:"inbound or outbound." placeholder:"DIRECTION"`
+	Trunk     string `help:"Only calls through this trunk." placeholder:"NAME"`
+	Room      string `help:"Only calls in this room." placeholder:"ROOM"`
+	Number    string `help:"Only calls from or to this number." placeholder:"NUMBER"`
+	Limit     int    `default:"50" help:"Number of records to list, at most 1000."`
+	CSV       string `name:"csv" help:"Write all matching records to this new file instead." placeholder:"FILE"`
+}
+
+// Run lists or exports CDRs.
+func (v sipCDRs) Run(c *ctlCommand, env environment) error {
+	query := url.Values{}
+	for key, value := range map[string]string{
+		"since": v.Since, "until": v.Until, "direction": v.Direction, "trunk": v.Trunk, "room": v.Room, "number": v.Number,
+	} {
+		if value == "" {
+			continue
+		}
+		if key == "since" || key == "until" {
+			t, err := parseCDRTime(value)
+			if err != nil {
+				return fmt.Errorf("ctl: -%s: %w", key, err)
+			}
+			value = t.Format(time.RFC3339Nano)
+		}
+		query.Set(key, value)
+	}
+	if v.CSV != "" {
+		return v.exportCSV(c, env, query)
+	}
+	query.Set("limit", strconv.Itoa(v.Limit))
+	var page sipapi.CDRPage
+	return c.call(env, http.MethodGet, c.SIP.buildPath(query, "cdrs"), nil, &page, func(w io.Writer) {
+		fmt.Fprintln(w, "STARTED\tDIRECTION\tFROM\tTO\tTRUNK\tSTATUS\tSECONDS\tUSER\tREASON")
+		for _, r := range page.CDRs {
+			printRow(w, r.StartedAt, r.Direction, r.From, r.To, r.Trunk, r.Status, r.BillSeconds, r.User, r.Reason)
+		}
+		if page.Next != "" {
+			fmt.Fprintln(env.err, "there are older records: use -limit, -until or -csv")
+		}
+	})
+}
+
+func (v sipCDRs) exportCSV(c *ctlCommand, env environment, query url.Values) error {
+	client, err := c.adminClient(env)
+	if err != nil {
+		return err
+	}
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	size, err := client.Download(ctx, "/admin/v1"+c.SIP.buildPath(query, "cdrs.csv"), v.CSV)
+	if err == nil {
+		_, err = fmt.Fprintf(env.out, "%s (%d bytes)\n", v.CSV, size)
+	}
+	return err
+}
+
+func parseCDRTime(text string) (time.Time, error) {
+	if ago, err := time.ParseDuration(text); err == nil {
+		return time.Now().Add(-ago), nil
+	}
+	for _, layout := range []string{time.DateOnly, time.DateTime, time.RFC3339} {
+		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q is not a date (YYYY-MM-DD), an RFC 3339 time or a duration", text)
+}

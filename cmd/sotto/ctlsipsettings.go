@@ -1,0 +1,280 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"os"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
+	"github.com/sotto-edge/sotto/internal/sip/store"
+)
+
+// settingArgs are assignments to the JSON fields of a trunk, route, account or policy.
+type settingArgs struct {
+	Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change; docs/sip-trunks.md lists the keys. A list is separated by commas, KEY= empties a text or list, and KEY_file=FILE reads the value from a file, as passwords require."`
+}
+
+type sipName struct {
+	Name string `arg:"" help:"Name."`
+}
+
+type (
+	sipTrunksList   struct{}
+	sipTrunksGet    struct{ sipName }
+	sipTrunksDelete struct{ sipName }
+	sipTrunksSet    struct {
+		sipName
+		settingArgs
+	}
+	sipRoutesList   struct{}
+	sipRoutesDelete struct{ sipName }
+	sipRoutesSet    struct {
+		sipName
+		settingArgs
+	}
+	sipAccountsList   struct{}
+	sipAccountsDelete struct{ sipName }
+	sipAccountsSet    struct {
+		sipName
+		settingArgs
+	}
+	sipPolicyGet struct{}
+	sipPolicySet struct{ settingArgs }
+)
+
+// Run lists the trunks.
+func (sipTrunksList) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.TrunkList) {
+		fmt.Fprintln(w, "NAME\tADDRESS\tTRANSPORT\tSRTP\tNETWORKS\tREGISTER\tDISABLED")
+		for _, t := range list.Trunks {
+			printRow(w, t.Name, t.Address, t.Transport, t.SRTP, formatSetting(reflect.ValueOf(t.Networks)), t.Register, t.Disabled)
+		}
+	}, "trunks")
+}
+
+// Run shows a trunk.
+func (v sipTrunksGet) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, printSettings[store.Trunk], "trunks", v.Name)
+}
+
+// Run creates or changes a trunk.
+func (v sipTrunksSet) Run(c *ctlCommand, env environment) error {
+	return changeSettings(c, env, v.Settings, func(list sipapi.TrunkList) store.Trunk {
+		t := findSetting(list.Trunks, func(t store.Trunk) bool { return t.Name == v.Name })
+		changed := t
+		if applySettings(&changed, v.Settings) == nil && changed.Transport != t.Transport {
+			t.Keying = "" // its default follows the transport
+			if t.SRTP == store.SRTPOptional {
+				t.SRTP = ""
+			}
+		}
+		return t
+	}, "trunks", v.Name)
+}
+
+// Run deletes a trunk.
+func (v sipTrunksDelete) Run(c *ctlCommand, env environment) error {
+	return deleteSIP(c, env, "deleted", "trunks", v.Name)
+}
+
+// Run lists the routes.
+func (sipRoutesList) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.RouteList) {
+		fmt.Fprintln(w, "NAME\tDIRECTION\tNUMBER\tTRUNKS\tMEETING\tLANGUAGE\tLABEL\tUNLISTED")
+		for _, r := range list.Routes {
+			printRow(w, r.Name, r.Direction, r.Number, strings.Join(r.Trunks, ","), r.Meeting, r.Language, r.Label, r.Unlisted)
+		}
+	}, "routes")
+}
+
+// Run creates or changes a route.
+func (v sipRoutesSet) Run(c *ctlCommand, env environment) error {
+	return changeSettings(c, env, v.Settings, func(list sipapi.RouteList) store.Route {
+		return findSetting(list.Routes, func(r store.Route) bool { return r.Name == v.Name })
+	}, "routes", v.Name)
+}
+
+// Run deletes a route.
+func (v sipRoutesDelete) Run(c *ctlCommand, env environment) error {
+	return deleteSIP(c, env, "deleted", "routes", v.Name)
+}
+
+// Run lists the accounts.
+func (sipAccountsList) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, func(w io.Writer, list sipapi.AccountList) {
+		fmt.Fprintln(w, "USERNAME\tDISPLAY NAME\tLANGUAGE\tMD5\tDISABLED")
+		for _, a := range list.Accounts {
+			printRow(w, a.Username, a.DisplayName, a.Language, a.AllowMD5, a.Disabled)
+		}
+	}, "accounts")
+}
+
+// Run creates or changes an account.
+func (v sipAccountsSet) Run(c *ctlCommand, env environment) error {
+	return changeSettings(c, env, v.Settings, func(list sipapi.AccountList) store.Account {
+		return findSetting(list.Accounts, func(a store.Account) bool { return a.Username == v.Name })
+	}, "accounts", v.Name)
+}
+
+// Run deletes an account.
+func (v sipAccountsDelete) Run(c *ctlCommand, env environment) error {
+	return deleteSIP(c, env, "deleted", "accounts", v.Name)
+}
+
+// Run shows the policy.
+func (sipPolicyGet) Run(c *ctlCommand, env environment) error {
+	return showSIP(c, env, printSettings[store.Policy], "policy")
+}
+
+// Run changes the policy.
+func (v sipPolicySet) Run(c *ctlCommand, env environment) error {
+	return changeSettings(c, env, v.Settings, func(p store.Policy) store.Policy { return p }, "policy")
+}
+
+func findSetting[T any](list []T, match func(T) bool) (found T) {
+	if i := slices.IndexFunc(list, match); i >= 0 {
+		return list[i]
+	}
+	return found
+}
+
+// changeSettings reads the resource that the first segment names, applies the assignments to the
+// value that pick selects from it, and stores the result.
+func changeSettings[L, T any](c *ctlCommand, env environment, assignments []string, pick func(L) T, segments ...string) error {
+	client, err := c.adminClient(env)
+	if err != nil {
+		return err
+	}
+	var current L
+	if err := client.Get("/admin/v1"+c.SIP.buildPath(nil, segments[0]), &current); err != nil {
+		return err
+	}
+	value := pick(current)
+	if err := applySettings(&value, assignments); err != nil {
+		return fmt.Errorf("ctl: %w", err)
+	}
+	var stored T
+	path := "/admin/v1" + c.SIP.buildPath(nil, segments...)
+	return c.request(env, client, http.MethodPut, path, value, &stored, func(w io.Writer) { printSettings(w, stored) })
+}
+
+func settingKey(field reflect.StructField) string {
+	key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+	return key
+}
+
+func isPassword(field reflect.StructField) bool { return field.Tag.Get("writeOnly") == "true" }
+
+func printSettings[T any](w io.Writer, settings T) {
+	for field, value := range reflect.ValueOf(settings).Fields() {
+		if !isPassword(field) {
+			printRow(w, settingKey(field), formatSetting(value))
+		}
+	}
+}
+
+func formatSetting(value reflect.Value) string {
+	if value.Kind() != reflect.Slice {
+		if text := fmt.Sprint(value); !strings.Contains(text, "\n") {
+			return text
+		}
+		return fmt.Sprintf("(%d bytes)", value.Len())
+	}
+	items := make([]string, value.Len())
+	for i := range items {
+		items[i] = fmt.Sprint(value.Index(i))
+	}
+	return strings.Join(items, ",")
+}
+
+// applySettings assigns KEY=VALUE arguments to the fields of the struct that target points to.
+func applySettings(target any, assignments []string) error {
+	settings := reflect.ValueOf(target).Elem()
+	var keys []string
+	for field := range settings.Type().Fields() {
+		keys = append(keys, settingKey(field))
+	}
+	for n, assignment := range assignments {
+		key, text, ok := strings.Cut(assignment, "=")
+		if !ok {
+			return fmt.Errorf("setting %d is not of the form KEY=VALUE", n+1)
+		}
+		key, fromFile := strings.CutSuffix(strings.ReplaceAll(key, "-", "_"), "_file")
+		i := slices.Index(keys, key)
+		switch {
+		case i < 0:
+			return fmt.Errorf("unknown key %q; the keys are %s", key, strings.Join(keys, ", "))
+		case fromFile:
+			content, err := readSettingFile(text)
+			if err != nil {
+				return fmt.Errorf("%s_file: %w", key, err)
+			}
+			text = content
+		case isPassword(settings.Type().Field(i)):
+			return fmt.Errorf("other users can read a command line: use %s_file=FILE, which may be /dev/stdin", key)
+		}
+		if err := parseSetting(settings.Field(i).Addr().Interface(), text); err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+	}
+	return nil
+}
+
+// readSettingFile returns a file's text without a byte order mark or the final line break.
+func readSettingFile(name string) (string, error) {
+	const maxBytes = 64 << 10
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	text := strings.TrimRight(strings.TrimPrefix(string(content), "\ufeff"), "\r\n")
+	switch {
+	case err != nil:
+		return "", err
+	case text == "" || len(content) > maxBytes:
+		return "", fmt.Errorf("%s is empty or larger than 64 KiB", name)
+	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
+		return "", fmt.Errorf("%s is not UTF-8 text", name)
+	}
+	return text, nil
+}
+
+func parseSetting(target any, text string) (err error) {
+	items := strings.Fields(strings.ReplaceAll(text, ",", " "))
+	switch p := target.(type) {
+	case *string:
+		*p = text
+	case *[]string:
+		*p = items
+	case *bool:
+		if *p, err = strconv.ParseBool(cmp.Or(text, "false")); err != nil {
+			return fmt.Errorf("%q is not true or false", text)
+		}
+	case *int:
+		if *p, err = strconv.Atoi(text); err != nil {
+			return fmt.Errorf("%q is not an integer", text)
+		}
+	case *[]netip.Prefix:
+		*p = make([]netip.Prefix, len(items))
+		for i, item := range items {
+			if addr, err := netip.ParseAddr(item); err == nil {
+				(*p)[i] = netip.PrefixFrom(addr, addr.BitLen())
+			} else if (*p)[i], err = netip.ParsePrefix(item); err != nil {
+				return fmt.Errorf("%q is not an IP address or a network such as 192.0.2.0/24", item)
+			}
+		}
+	default:
+		return fmt.Errorf("unsupported type %T", target)
+	}
+	return nil
+}

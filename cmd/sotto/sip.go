@@ -1,0 +1,100 @@
+package main
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/sotto-edge/sotto/cmd/internal/backups"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+type sipCommand struct {
+	Serve   sipServe   `cmd:"" default:"withargs" help:"Run a gateway that connects to sip.server_url."`
+	Backup  sipBackup  `cmd:"" help:"Write the gateway's settings, CDRs and key to an encrypted file. The gateway may be running."`
+	Restore sipRestore `cmd:"" help:"Restore a backup of the gateway, or verify it (-verify)."`
+	Child   sipChild   `cmd:"" hidden:"" help:"Run the gateway of a server on this machine. The server starts this."`
+}
+
+// sipLocation selects the configuration file and the gateway's data directory.
+type sipLocation struct {
+	Config string `help:"Configuration file with the [sip] section." placeholder:"FILE"`
+	Data   string `help:"Data directory of the gateway (default: sip in server.data_dir)." placeholder:"DIR"`
+}
+
+func (l sipLocation) load(env environment) (config.Config, string, error) {
+	cfg, data, err := location{Config: l.Config, Data: l.Data}.load(env)
+	return cfg, cmp.Or(l.Data, datadir.SIP(data)), err
+}
+
+type sipServe struct{ sipLocation }
+
+// Run serves until SIGINT or SIGTERM.
+func (c sipServe) Run(env environment) error {
+	cfg, dir, err := c.load(env)
+	if err != nil {
+		return err
+	}
+	log, logs := obs.NewLogger(env.err)
+	if err := logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
+		return err
+	}
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	if err := seal.Harden(); err != nil { // the process holds the keys of encrypted meetings
+		return err
+	}
+	return sipserver.Run(ctx, sipserver.Config{
+		Dir: dir, Backups: backups.ScheduleOf(cfg.Backup), Version: version, Stdout: env.out, Log: log,
+	}, cfg.SIP)
+}
+
+type sipChild struct {
+	Data    string        `required:"" help:"Data directory of the gateway." placeholder:"DIR"`
+	Backups scheduleFlags `embed:"" prefix:"backup-"`
+}
+
+// Run serves until the parent exits, or SIGINT or SIGTERM.
+func (c sipChild) Run(env environment) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	if err := seal.Harden(); err != nil {
+		return err
+	}
+	return sipserver.RunChild(ctx, sipserver.Config{
+		Dir: c.Data, Backups: backups.Schedule(c.Backups), Version: version, Log: service.NewLogger(env.err),
+	})
+}
+
+type sipBackup struct {
+	sipLocation
+	backupFlags
+}
+
+// Run backs up a gateway.
+func (c sipBackup) Run(env environment) error {
+	cfg, dir, err := c.load(env)
+	if err != nil {
+		return err
+	}
+	return c.write(env, backups.SIP(dir, cfg.SIP.Database))
+}
+
+type sipRestore struct {
+	sipLocation
+	restoreFlags
+}
+
+// Run restores or verifies a backup of a gateway.
+func (c sipRestore) Run(env environment) error {
+	cfg, dir, err := c.load(env)
+	if err != nil {
+		return err
+	}
+	return c.restore(env, backups.SIP(dir, cfg.SIP.Database))
+}
