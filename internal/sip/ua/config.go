@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/netip"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/sip/sipmsg"
 )
 
 // Config configures an Agent. Its functions are called concurrently.
@@ -18,10 +20,10 @@ type Config struct {
 	// Certificate returns the certificate for TLS, also when a server asks for a client
 	// certificate (the argument is then empty). It is required with TLSListen.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	// ClientCAs verifies client certificates, which are optional; see Peer.Certificate.
-	ClientCAs *x509.CertPool
 	// RootCAs verifies TLS servers. Nil means the system's roots.
 	RootCAs *x509.CertPool
+	// RootsFor, if set, returns the roots for the host of a next hop's URI. Nil means RootCAs.
+	RootsFor func(host string) *x509.CertPool
 	// Advertise returns the host for Via and Contact toward a peer, for example a public address
 	// behind NAT. Nil or an empty result means Peer.Local.
 	Advertise func(Peer) string
@@ -38,6 +40,10 @@ type Config struct {
 	Trusted func(netip.Addr) bool
 	// Accounts looks up a registrar account by user name. If it is nil, REGISTER gets 405.
 	Accounts AccountLookup
+	// DefaultAlgorithm returns the algorithm for challenging a request whose From user has no
+	// account, such as a trunk's INVITE. Nil means SHA256. Return MD5 if any account uses it:
+	// some peers give up when they see a SHA-256 challenge.
+	DefaultAlgorithm func() Algorithm
 	// AnswerOptions answers OPTIONS from any source. By default only trusted sources, registered
 	// phones and the peers of a call get an answer, so that scanners do not find the agent.
 	AnswerOptions bool
@@ -101,8 +107,9 @@ type Peer struct {
 	Local netip.Addr
 	// TLSVersion and CipherSuite are names such as "TLS 1.3", or empty without TLS.
 	TLSVersion, CipherSuite string
-	// Certificate is the peer's verified certificate, or nil.
-	Certificate *x509.Certificate
+	// Chain holds the certificates that the peer presented, leaf first. Client certificates are
+	// optional and not verified, except that the peer holds the leaf's private key.
+	Chain []*x509.Certificate
 }
 
 // Identity is the content of a header such as From.
@@ -111,6 +118,13 @@ type Identity struct {
 	User string // unescaped user part or tel: number, without parameters such as ;npdi
 	Host string
 	URI  string
+}
+
+func newIdentity(a sipmsg.Address) Identity {
+	if a.URI.Scheme == "" {
+		return Identity{}
+	}
+	return Identity{Name: sipmsg.Printable(a.Name), User: sipmsg.Printable(a.URI.User()), Host: a.URI.Host, URI: a.URI.String()}
 }
 
 // Header is an additional header of a request.

@@ -1,5 +1,7 @@
 package ua
 
+import "sync/atomic"
+
 // Stats are the agent's counters, tagged for obs.Expose.
 type Stats struct {
 	Received           uint64 `metric:"messages_received_total" help:"SIP messages received."`
@@ -16,4 +18,31 @@ type Stats struct {
 	Connections        int    `metric:"connections" help:"Open SIP connections over TCP and TLS."`
 	Dialogs            int    `metric:"dialogs" help:"Established SIP dialogs."`
 	Bindings           int    `metric:"registrar_bindings" help:"Contacts registered with the registrar."`
+}
+
+type counters struct {
+	received, sent, malformed, oversized, rateLimited, overloaded, downgrades atomic.Uint64
+	authFailures, blocks, connectionsRefused, handshakeFailures               atomic.Uint64
+	connections, dialogs                                                      atomic.Int64
+}
+
+// Stats returns the current counters.
+func (a *Agent) Stats() Stats {
+	c := &a.stats
+	return Stats{
+		Received:           c.received.Load(),
+		Sent:               c.sent.Load(),
+		Malformed:          c.malformed.Load(),
+		Oversized:          c.oversized.Load(),
+		RateLimited:        c.rateLimited.Load(),
+		Overloaded:         c.overloaded.Load(),
+		Downgrades:         c.downgrades.Load(),
+		AuthFailures:       c.authFailures.Load(),
+		Blocks:             c.blocks.Load(),
+		ConnectionsRefused: c.connectionsRefused.Load(),
+		HandshakeFailures:  c.handshakeFailures.Load(),
+		Connections:        int(c.connections.Load()),
+		Dialogs:            int(c.dialogs.Load()),
+		Bindings:           len(a.Bindings("")),
+	}
 }
