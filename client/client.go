@@ -95,6 +95,8 @@ type Config struct {
 	Data bool
 	// AutoSubscribe subscribes to every remote track while free slots remain.
 	AutoSubscribe bool
+	// AutoSubscribeAudio is AutoSubscribe for audio tracks only.
+	AutoSubscribeAudio bool
 	// E2EE turns on end-to-end encryption (docs/reference/e2ee-protocol.md). Media then goes through
 	// LocalTrack.WriteFrame and Stream.ReadFrame; chat and captions need no change, and those that
 	// arrived encrypted have a non-empty Sealed field. A meeting link as URL can raise the level.

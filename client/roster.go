@@ -211,7 +211,14 @@ func (s *session) subscribeAll(ctx context.Context) {
 			return
 		case <-s.room.wake:
 		}
-		for fresh := range slices.Chunk(s.room.takeFresh(), wire.MaxTracks) {
+		tracks := s.room.takeFresh()
+		if !s.cfg.AutoSubscribe {
+			tracks = slices.DeleteFunc(tracks, func(id string) bool {
+				t, _ := s.room.track(id)
+				return t.Kind != wire.KindAudio
+			})
+		}
+		for fresh := range slices.Chunk(tracks, wire.MaxTracks) {
 			if _, err := requestOn[*wire.SubscribeOK](ctx, s, &wire.Subscribe{Tracks: fresh}); err != nil && ctx.Err() == nil {
 				s.log.Warn("client: automatic subscribe failed", slog.Any("error", err), slog.Int("tracks", len(fresh)))
 			}

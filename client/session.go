@@ -154,7 +154,7 @@ func (s *session) start(ctx context.Context) {
 	s.work.Go(func() { s.link.monitor(ctx) })
 	s.work.Go(func() { s.path.run(ctx) })
 	s.work.Go(func() { s.preferences.restore(ctx, s) })
-	if s.cfg.AutoSubscribe {
+	if s.cfg.AutoSubscribe || s.cfg.AutoSubscribeAudio {
 		s.work.Go(func() { s.subscribeAll(ctx) })
 	}
 	if !s.cfg.NoFeedback {
