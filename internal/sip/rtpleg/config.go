@@ -54,10 +54,11 @@ type Config struct {
 	Peer netip.Addr
 	// MediaNetworks lists further sources of media, such as the networks of a trunk.
 	MediaNetworks []netip.Prefix
-	// LocalAddr is the address to bind. If it is invalid or unspecified, the leg binds the address
-	// from which this host reaches Peer.
+	// LocalAddr is the address to bind. If it is invalid, unspecified or not of Peer's family, the
+	// leg binds the address from which this host reaches Peer.
 	LocalAddr netip.Addr
-	// PublicAddr, if valid and of the bound address's family, replaces that address in the SDP.
+	// PublicAddr, if valid and of Peer's family, replaces the local address in the SDP. The leg then
+	// binds all addresses.
 	PublicAddr netip.Addr
 
 	// Codecs lists the allowed codecs in the order in which they are offered. An answer follows the
@@ -99,9 +100,11 @@ const (
 	// EventDigit reports one key press (RFC 4733).
 	EventDigit EventKind = iota + 1
 	// EventHold and EventResume report that the peer has put the call on hold or taken it back.
+	// On hold, the caller's audio is silence.
 	EventHold
 	EventResume
-	// EventTimeout reports that Config.MediaTimeout has passed. The call should be ended.
+	// EventTimeout reports that Config.MediaTimeout has passed. It repeats until media arrives. The
+	// call should be ended, unless it is still ringing.
 	EventTimeout
 	// EventFailed reports that the DTLS handshake has failed. The call should be ended.
 	EventFailed

@@ -1,8 +1,19 @@
 package rtpleg
 
 import (
+	"crypto/tls"
 	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"runtime"
+	"slices"
+	"sync"
 	"sync/atomic"
+	"syscall"
+
+	"github.com/pion/dtls/v3/pkg/crypto/selfsign"
 )
 
 // EngineConfig configures an Engine.
@@ -14,20 +25,138 @@ type EngineConfig struct {
 
 // Counters are the metrics of all legs of an Engine, for obs.Expose.
 type Counters struct {
-	PacketsSent atomic.Uint64 `metric:"packets_sent_total" help:"RTP packets sent to telephones."`
+	Legs            int    `metric:"legs" help:"Calls that hold RTP ports."`
+	PacketsSent     uint64 `metric:"packets_sent_total" help:"RTP packets sent to telephones."`
+	PacketsReceived uint64 `metric:"packets_received_total" help:"RTP packets received from telephones."`
+	PacketsRejected uint64 `metric:"packets_rejected_total" help:"Packets that were malformed, failed SRTP authentication or came from an unexpected source."`
+	SendErrors      uint64 `metric:"send_errors_total" help:"RTP packets that could not be encoded or sent."`
+	PortsExhausted  uint64 `metric:"ports_exhausted_total" help:"Calls refused because no RTP port was free."`
+	LateTicks       uint64 `metric:"late_ticks_total" help:"Ticks of the 20 ms audio clock that started more than 20 ms late. A steady rise means overload."`
 }
 
-// Engine owns the port range and the 20 ms clock that drives all legs.
-type Engine struct{ counters Counters }
+// engineCounters is the live form of Counters.
+type engineCounters struct {
+	sent, received, rejected, sendErrors, portsExhausted, lateTicks atomic.Uint64
+}
 
-// NewEngine starts the clock.
-func NewEngine(cfg EngineConfig) (*Engine, error) { return &Engine{}, nil }
+// Engine owns the port range and the 20 ms clock that drives all legs. It is safe for concurrent use.
+type Engine struct {
+	firstPort, pairs int
+	certificate      tls.Certificate // for DTLS
+	counters         engineCounters
+	workers          []*worker
+	stop             chan struct{}
+	running          sync.WaitGroup
+
+	mu     sync.Mutex
+	legs   map[int]*Leg // by RTP port
+	closed bool
+}
+
+// NewEngine starts the clock, with one goroutine per CPU.
+func NewEngine(cfg EngineConfig) (*Engine, error) {
+	e, err := newStoppedEngine(cfg)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range e.workers {
+		e.running.Go(func() { w.run(e.stop, &e.counters) })
+	}
+	return e, nil
+}
+
+func newStoppedEngine(cfg EngineConfig) (*Engine, error) {
+	if cfg == (EngineConfig{}) {
+		cfg = EngineConfig{MinPort: 20000, MaxPort: 29999}
+	}
+	e := &Engine{firstPort: (int(cfg.MinPort) + 1) &^ 1, stop: make(chan struct{}), legs: map[int]*Leg{}}
+	if e.pairs = (int(cfg.MaxPort) + 1 - e.firstPort) / 2; e.firstPort == 0 || e.pairs < 1 {
+		return nil, fmt.Errorf("rtpleg: port range %d-%d does not hold an even port and its successor", cfg.MinPort, cfg.MaxPort)
+	}
+	var err error
+	if e.certificate, err = selfsign.GenerateSelfSigned(); err != nil {
+		return nil, fmt.Errorf("rtpleg: create DTLS certificate: %w", err)
+	}
+	for range runtime.GOMAXPROCS(0) {
+		e.workers = append(e.workers, newWorker())
+	}
+	return e, nil
+}
 
 // Counters returns the engine's metrics.
-func (e *Engine) Counters() *Counters { return &e.counters }
+func (e *Engine) Counters() Counters {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	c := &e.counters
+	return Counters{
+		Legs: len(e.legs), PacketsSent: c.sent.Load(), PacketsReceived: c.received.Load(), PacketsRejected: c.rejected.Load(),
+		SendErrors: c.sendErrors.Load(), PortsExhausted: c.portsExhausted.Load(), LateTicks: c.lateTicks.Load(),
+	}
+}
 
 // NewLeg binds a pair of ports for one call.
-func (e *Engine) NewLeg(cfg Config) (*Leg, error) { return nil, errors.ErrUnsupported }
+func (e *Engine) NewLeg(cfg Config) (*Leg, error) {
+	l, err := newLeg(e, cfg)
+	if err != nil {
+		return nil, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.closed {
+		return nil, ErrClosed
+	}
+	if err := e.bindPorts(l); err != nil {
+		return nil, err
+	}
+	e.legs[int(l.bound.Port())] = l
+	l.negotiator.addr = netip.AddrPortFrom(l.negotiator.addr.Addr(), l.bound.Port())
+	l.worker = slices.MinFunc(e.workers, func(a, b *worker) int { return len(a.loadLegs()) - len(b.loadLegs()) })
+	l.worker.storeLegs(append(slices.Clone(l.worker.loadLegs()), l))
+	return l, nil
+}
 
 // Close closes the remaining legs and stops the clock.
-func (e *Engine) Close() {}
+func (e *Engine) Close() {
+	e.mu.Lock()
+	if !e.closed {
+		e.closed = true
+		close(e.stop)
+	}
+	legs := slices.Collect(maps.Values(e.legs))
+	e.mu.Unlock()
+	for _, l := range legs {
+		l.Close()
+	}
+	e.running.Wait()
+}
+
+// bindPorts takes the first free pair after a random one, so that a call's port is hard to guess.
+func (e *Engine) bindPorts(l *Leg) error {
+	start := rand.IntN(e.pairs)
+	for i := range e.pairs {
+		port := e.firstPort + (start+i)%e.pairs*2
+		if e.legs[port] != nil {
+			continue
+		}
+		l.bound = netip.AddrPortFrom(l.bound.Addr(), uint16(port))
+		var err error
+		if l.rtp.socket, err = openSocket(l.bound); err == nil {
+			if l.rtcp.socket, err = openSocket(netip.AddrPortFrom(l.bound.Addr(), uint16(port+1))); err == nil {
+				return nil
+			}
+			l.rtp.socket.close()
+		}
+		if !errors.Is(err, syscall.EADDRINUSE) {
+			return fmt.Errorf("rtpleg: bind %s: %w", l.bound, err)
+		}
+	}
+	e.counters.portsExhausted.Add(1)
+	return ErrNoPorts
+}
+
+func (e *Engine) removeLeg(l *Leg) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	delete(e.legs, int(l.bound.Port()))
+	l.worker.storeLegs(slices.DeleteFunc(slices.Clone(l.worker.loadLegs()), func(other *Leg) bool { return other == l }))
+}

@@ -1,0 +1,99 @@
+package rtpleg
+
+import (
+	"net/netip"
+	"slices"
+)
+
+const (
+	maxDatagramBytes = 2048
+	// relatchTicks is how long the latched source must be silent before another may replace it.
+	relatchTicks = ticksPerSecond
+)
+
+// datagram is one received UDP datagram.
+type datagram struct {
+	data      []byte
+	source    netip.AddrPort
+	arrivedNs int64 // Unix time, from the kernel
+}
+
+// channel is the RTP or the RTCP port of a leg, with its peer and its keys. It sends to the address
+// from which it receives (RFC 4961), within the hosts that signaling has named (RFC 7362 §5).
+type channel struct {
+	socket *socket
+
+	// signaled is the address in the SDP, and invalid if the SDP has no usable one.
+	signaled    netip.AddrPort
+	destination netip.AddrPort
+	latched     bool // destination is a source of valid packets
+	heardAt     tick // last valid packet from destination
+
+	encrypted   bool
+	srtp        *srtpSession // nil without encryption and during a DTLS handshake
+	association *association
+}
+
+// setPeer releases the latch and sends to the signaled address. If that cannot be the peer's, as
+// with a private address from a public host, it sends to the same port of the SIP peer. This also
+// keeps a caller from directing RTP at the gateway's loopback or private networks.
+func (c *channel) setPeer(signaled netip.AddrPort, cfg *Config) {
+	host := signaled.Addr()
+	c.signaled, c.destination, c.latched = signaled, signaled, false
+	switch {
+	case host == cfg.Peer:
+	case host.Is4() != cfg.Peer.Is4(), !host.IsGlobalUnicast() && !(host.IsLoopback() && cfg.Peer.IsLoopback()):
+		c.signaled, c.destination = netip.AddrPort{}, netip.AddrPortFrom(cfg.Peer, signaled.Port())
+	case isInternal(host) && !isInternal(cfg.Peer) && !cfg.isMediaNetwork(host):
+		c.destination = netip.AddrPortFrom(cfg.Peer, signaled.Port())
+	}
+}
+
+// sharedAddressSpace is that of carrier-grade NAT (RFC 6598).
+var sharedAddressSpace = netip.MustParsePrefix("100.64.0.0/10")
+
+func isInternal(host netip.Addr) bool {
+	return host.IsPrivate() || host.IsLoopback() || sharedAddressSpace.Contains(host)
+}
+
+func (cfg *Config) isMediaNetwork(host netip.Addr) bool {
+	return slices.ContainsFunc(cfg.MediaNetworks, func(p netip.Prefix) bool { return p.Contains(host) })
+}
+
+// acceptsSource reports whether a packet from source may be processed.
+func (c *channel) acceptsSource(source netip.AddrPort, cfg *Config, now tick) bool {
+	if source == c.destination && c.latched || source == c.signaled {
+		return true
+	}
+	if c.latched && now-c.heardAt < relatchTicks {
+		return false
+	}
+	host := source.Addr()
+	return host == c.signaled.Addr() || host == cfg.Peer || cfg.isMediaNetwork(host)
+}
+
+func (c *channel) latchSource(source netip.AddrPort, now tick) {
+	c.destination, c.latched, c.heardAt = source, true, now
+}
+
+// canSend reports whether the channel has a destination and, if it needs them, keys.
+func (c *channel) canSend() bool { return c.destination.IsValid() && (!c.encrypted || c.srtp != nil) }
+
+// sendPacket protects a packet in place and reports whether it was sent. canSend must be true.
+func (c *channel) sendPacket(packet []byte, isRTCP bool) bool {
+	if c.encrypted {
+		var err error
+		if packet, err = c.srtp.protect(packet, isRTCP); err != nil {
+			return false
+		}
+	}
+	return c.socket.send(packet, c.destination)
+}
+
+// dropKeys ends the channel's SRTP session and DTLS association.
+func (c *channel) dropKeys() {
+	if c.association != nil {
+		c.association.cancel()
+	}
+	c.srtp, c.association = nil, nil
+}

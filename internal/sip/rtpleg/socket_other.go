@@ -1,0 +1,19 @@
+//go:build !linux
+
+package rtpleg
+
+import (
+	"errors"
+	"net/netip"
+)
+
+// The gateway's media runs only on Linux. Elsewhere the package compiles, and NewLeg fails.
+type (
+	socket       struct{}
+	receiveBatch struct{}
+)
+
+func openSocket(netip.AddrPort) (*socket, error)         { return nil, errors.ErrUnsupported }
+func (*socket) send([]byte, netip.AddrPort) bool         { return false }
+func (*socket) receive(*receiveBatch) ([]datagram, bool) { return nil, false }
+func (*socket) close()                                   {}
