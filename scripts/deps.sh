@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Usage: deps.sh [compare | encoders | soak]
+# Usage: deps.sh [compare | encoders | sip | soak]
 #
 # Installs the apt and npm packages that the tests need, and returns quickly if
 # they are present. `make run`, `make build` and `make check` need none of them.
@@ -27,6 +27,7 @@ apt_packages=(
   libsrtp2-dev            # reference implementation for the double SRTP transform
   nginx                   # reverse proxy in front of the appliance
   simple-whip-client      # GStreamer WHIP publisher
+  baresip-core            # SIP softphone
   spin                    # model checker for the takeover protocol
 )
 
@@ -40,6 +41,10 @@ fi
 
 if [ "${1:-}" = operations ]; then
   apt_packages+=(caddy) # reverse proxy recipe
+fi
+
+if [ "${1:-}" = sip ]; then
+  apt_packages+=(kamailio kamailio-tls-modules linphone-cli sip-tester) # a carrier, a second softphone, sipp
 fi
 
 if [ "${1:-}" = soak ]; then

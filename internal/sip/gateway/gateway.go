@@ -75,8 +75,9 @@ func New(cfg Config) (*Gateway, error) {
 	}
 	g.agent, err = ua.Listen(ua.Config{
 		Listen: network.Listen, TLSListen: network.ListenTLS, Certificate: network.Certificate,
-		RootCAs: network.RootCAs, Realm: cfg.Realm, Log: g.log,
+		RootCAs: network.RootCAs, RootsFor: g.trunks.rootsFor, Realm: cfg.Realm, Log: g.log,
 		Handler: g.handleInvite, Trusted: g.trunks.isTrusted, Accounts: g.lookUpAccount, Advertise: g.advertiseHost,
+		DefaultAlgorithm: g.chooseAlgorithm,
 	})
 	if err != nil {
 		g.engine.Close()
@@ -158,6 +159,17 @@ func (g *Gateway) Registrations() []store.Registration {
 func (g *Gateway) lookUpAccount(_ context.Context, username string) (ua.Account, bool) {
 	account, ok := g.cfg.Store.Snapshot().Account(username)
 	return digestAccount(account.Password, account.AllowMD5), ok
+}
+
+// chooseAlgorithm returns the algorithm of a challenge to a peer that has not yet named itself. Peers
+// that need MD5 cannot answer any other, so one of them decides.
+func (g *Gateway) chooseAlgorithm() ua.Algorithm {
+	settings := g.cfg.Store.Snapshot()
+	if slices.ContainsFunc(settings.Accounts, func(a store.Account) bool { return a.AllowMD5 && !a.Disabled }) ||
+		g.trunks.find(func(t *trunk) bool { return t.AllowMD5 && t.InboundUsername != "" }) != nil {
+		return ua.MD5
+	}
+	return ua.SHA256
 }
 
 func digestAccount(password string, md5 bool) ua.Account {

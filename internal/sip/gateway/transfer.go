@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/sip/dialplan"
 	"github.com/sotto-edge/sotto/internal/sip/phonelink"
+	"github.com/sotto-edge/sotto/internal/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/sip/ua"
 )
 
@@ -67,7 +67,7 @@ func (c *call) formatTarget(target string, peer ua.Peer) (string, error) {
 	if t.Address != "" {
 		return trunkURI(*t, settings.DialString(*t, number)), nil
 	}
-	return "sip:" + url.PathEscape(settings.DialString(*t, number)) + "@" + peer.Addr.String() + ";transport=" + string(peer.Transport), nil
+	return "sip:" + sipmsg.EscapeUser(settings.DialString(*t, number)) + "@" + peer.Addr.String() + ";transport=" + string(peer.Transport), nil
 }
 
 func (p party) mayTransfer() bool { return p.account != "" || p.trunk != nil && p.trunk.AllowTransfer }

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/sip/sipmsg"
 	"github.com/sotto-edge/sotto/internal/sip/store"
 	"github.com/sotto-edge/sotto/internal/sip/ua"
 )
@@ -214,7 +214,7 @@ func (t *trunk) matchPeer(peer ua.Peer) (rank int, ok bool) {
 		}
 	}
 	if t.ClientName != "" {
-		return rank + 200, t.verifyClient(nil)
+		return rank + 200, t.verifyClient(peer.Chain)
 	}
 	return rank, true
 }
@@ -362,7 +362,7 @@ func (h *trunkHealth) recordRegistration(log *slog.Logger, peer ua.Peer, err err
 // trunkURI returns the URI of a user at a trunk, or of the trunk itself if user is empty.
 func trunkURI(t store.Trunk, user string) string {
 	if user != "" {
-		user = url.PathEscape(user) + "@"
+		user = sipmsg.EscapeUser(user) + "@"
 	}
 	return "sip:" + user + t.Address + ";transport=" + t.Transport
 }
