@@ -20,6 +20,7 @@ type Call struct {
 	timer          sessionTimer
 	transfers      transfers
 	unacknowledged unacknowledgedResponse // owned by run
+	peerHungUp     bool                   // owned by run
 	digits         chan byte
 	established    atomic.Bool
 
@@ -31,7 +32,7 @@ type Call struct {
 	inbox   chan *serverTx // in order of arrival
 	removed bool           // nothing reads inbox any more
 	end     *End
-	owesBye bool
+	owesBye bool // set once, with end
 }
 
 // End describes the end of a call.
@@ -204,8 +205,8 @@ func (c *Call) run() {
 		c.handleEvent(c.ctx)
 	}
 	c.timer.stop()
-	// BYE must not overtake the 2xx response (RFC 3261 §15). Only this goroutine changes owesBye now.
-	for c.owesBye && c.unacknowledged.isPending() && c.agent.ctx.Err() == nil {
+	// BYE must not overtake the 2xx response (RFC 3261 §15).
+	for c.owesBye && !c.peerHungUp && c.unacknowledged.isPending() && c.agent.ctx.Err() == nil {
 		c.handleEvent(c.agent.ctx)
 	}
 	c.mu.Lock()
@@ -214,7 +215,7 @@ func (c *Call) run() {
 	for len(c.inbox) > 0 {
 		respondAfterEnd(<-c.inbox)
 	}
-	if end := c.End(); c.owesBye {
+	if end := c.End(); c.owesBye && !c.peerHungUp {
 		_, _ = c.dialog.send(c.agent.ctx, "BYE", func(req *sipmsg.Message) {
 			req.Fields = append(req.Fields, newReason("Q.850", end.Cause, end.Text))
 		})
@@ -266,7 +267,7 @@ func (c *Call) handleRequest(tx *serverTx) {
 		tx.respond(200)
 		cause, text := parseReason(tx.req)
 		c.finish(End{Remote: true, Cause: cmp.Or(cause, causeNormalClearing), Text: text}, false)
-		c.unacknowledged = unacknowledgedResponse{}
+		c.peerHungUp = true
 	case c.ctx.Err() != nil:
 		respondAfterEnd(tx)
 	case method == "INVITE" || method == "UPDATE":

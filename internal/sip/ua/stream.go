@@ -16,6 +16,7 @@ import (
 
 const (
 	messageTimeout = 10 * time.Second // to read the rest of a message, or to write one
+	lingerTime     = 250 * time.Millisecond
 	// maxQueuedBytes bounds the output for a peer that does not read. A trunk's connection carries
 	// the messages of all its calls.
 	maxQueuedBytes        = 256 << 10
@@ -84,6 +85,9 @@ func (s *stream) readMessages() {
 			s.agent.receiveMessage(s.flow(), m, err, admitted)
 		}
 		if fault, ok := errors.AsType[*sipmsg.Error](err); ok && fault.Fatal {
+			// Closing with unread input resets the connection, which can destroy the response.
+			_ = s.conn.SetReadDeadline(time.Now().Add(lingerTime))
+			_, _ = r.Discard(4 * sipmsg.MaxSize)
 			return
 		}
 	}
