@@ -135,8 +135,11 @@ func checkTelephone(r *room, t telephone) *wire.Error {
 // endStrandedTelephones ends the sessions of telephones that are outside the MLS group and that no
 // client will add. Their gateways rejoin, as newcomers to the group. The room's lock is held.
 func endStrandedTelephones(e *roomEncryption) {
+	if e.room.closed || e.room.departed.Load() { // a telephone must not rejoin a meeting that is ending
+		return
+	}
 	for _, participant := range e.group.ListStrandedTelephones() {
-		if sess := e.capable[participant]; sess != nil && !e.room.departed.Load() {
+		if sess := e.capable[participant]; sess != nil {
 			e.room.svc.work.Go(func() {
 				sess.end(ending{reason: wire.LeftError, code: wire.CloseExpired, text: "a host must admit the telephone again"})
 			})

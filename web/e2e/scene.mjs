@@ -145,6 +145,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     hand({ raised }) { scene.update('me', { hand: raised ? Date.now() : undefined }) },
     react({ emoji }) { scene.event('reaction', { participant: 'me', emoji }) },
     admit({ knocks }) { for (const knock of knocks) scene.event('knockOver', { knock }) },
+    dial({ call, number }) { scene.event('call', { call, state: joined.calls?.[number] ?? 'ringing' }) },
     door({ door }) { scene.event('door', { door }) },
     knock() { setTimeout(() => scene.socket.say({ type: 'lobby', state: 'waiting', hosted: joined.hosted ?? true })) },
   }
@@ -178,6 +179,7 @@ function play({ people = [], me = {}, refuse = {}, account, ...joined }) {
     if (path.endsWith('/token')) return json(200, { token: 't', role: me.host ? 'host' : 'participant', expiresAt: 0 })
     if (path.endsWith('/schedule')) return json(200, { meetings: [] })
     if (path.endsWith('/recordings')) return json(200, { recordings: [] })
+    if (path.endsWith('/dial-in')) return json(200, joined.dialIn ?? {})
     if (path.endsWith('/stream/status')) return json(200, { destinations: [] })
     if (path.endsWith('/code')) return json(200, { code: '482-913-0564', expiresAt: 0 })
     return json(201, { room: 'k3j5a-qq2mz-7xw4c-ab2de-fghi2j', url: '', hostToken: 'h' })

@@ -26,6 +26,13 @@ const ago = (hours) => new Date(Date.now() - hours * 3_600_000).toISOString()
 const broadcast = room.replace('/m/', '/watch/')
 const watched = (phase) => (page) => page.waitForFunction((p) => window.sotto.state.phase === p, phase)
 
+const dialIn = { numbers: [{ number: '+81312345678', label: 'Tokyo' }, { number: '+12025550100' }], sipHost: 'meet.example.org', dialOut: true }
+const caller = { name: '+81 •••• 5678', telephone: true, camera: false, muted: false }
+async function openPhoneDialog(page) {
+  await page.evaluate(() => window.sotto.state.panel || window.sotto.panel('people'))
+  await page.locator('[data-action=dial-in]').dispatchEvent('click')
+}
+
 /** name → { path, scene, act(page) }. The pages are in the language and theme of whoever asks. */
 export const shots = {
   start: { path: '/' },
@@ -63,6 +70,23 @@ export const shots = {
     async act(page) {
       await page.evaluate(() => window.sotto.state.panel || window.sotto.panel('people'))
       await page.click('.people li:nth-child(2) [data-action=person]')
+    },
+  },
+  dialIn: { path: room, scene: { dialIn }, act: (page) => page.waitForSelector('[data-action=dial-in]') },
+  phone: { path: inside, scene: { dialIn, people: people(2), me: { host: true } }, act: openPhoneDialog },
+  callers: {
+    path: inside,
+    scene: {
+      dialIn, people: people(3, { 2: caller }), me: { host: true }, calls: { '+1 900 555 0100': 'not-allowed' },
+      events: [['knocked', { knocker: { knock: 'k1', name: '+1 •••• 0199', since: 1, telephone: true } }]],
+    },
+    async act(page) {
+      for (const number of ['+1 900 555 0100', '+81 90 1234 5678']) {
+        await openPhoneDialog(page)
+        await page.fill('#dial-number', number)
+        await page.press('#dial-number', 'Enter')
+        await page.waitForSelector('#dial-number', { state: 'hidden' })
+      }
     },
   },
   hands: {

@@ -13,6 +13,7 @@ import type { Repetition } from './schedule';
 import { hostToken, plans, rememberHost, rememberPlan, rememberedPin } from './settings';
 import { refreshShareOrigin, shareOrigin } from './sharing';
 import type { Plan } from './state';
+import { describeDialIn, refreshDialIn } from './telephone';
 import { trace } from './trace';
 import type { Meeting, MeetingRequest } from './wire';
 
@@ -37,6 +38,7 @@ export class Meetings {
   /** Loads what the start page or the preview shows from the server. */
   refresh(): void {
     void this.accountSchedule.refresh();
+    void refreshDialIn(this.app.store);
     void refreshShareOrigin().then(() => this.app.store.dispatch({ type: 'shareOrigin' }));
   }
 
@@ -117,6 +119,7 @@ export class Meetings {
       series && describeSeries(series),
       this.addFingerprint(linkOf(room, timeInLink(plan), rememberedPin(room))),
       code && t('plan.invitation.code', { code, host: new URL(shareOrigin()).host }),
+      ...(rememberedPin(room) === 'zero-trust' ? [] : describeDialIn(this.app.state.dialIn, code)),
     ].filter(Boolean).join('\n'), t('plan.copied'));
   }
 

@@ -9,6 +9,7 @@ import { EncryptionSession } from './e2ee/session';
 import type { Capability } from './e2ee/session';
 import { isWeaker, pinOfPolicy, withoutEncryption } from './e2ee/status';
 import { findCapability } from './e2ee/support';
+import { consentLifetimeMs } from './e2ee/telephones';
 import type { Entry } from './entry';
 import { Lobby } from './lobby';
 import { Peer } from './peer';
@@ -23,7 +24,7 @@ import { trace } from './trace';
 import { Views, viewsOf } from './views';
 import type { Shown } from './views';
 import { limits } from './wire';
-import type { Action as HostAction, BreakoutPlan, Door, JoinOK, OfferEvent, Publication, RecordingEnd, ReplyTo, Role, ServerEvent } from './wire';
+import type { Action as HostAction, BreakoutPlan, ClientRequest, Door, JoinOK, OfferEvent, Publication, RecordingEnd, ReplyTo, Role, ServerEvent } from './wire';
 
 /** What the people in front of the page should hear of. */
 export interface RoomHooks {
@@ -194,7 +195,23 @@ export class Room {
   /** Asks anything that the protocol has. */
   async ask<T extends RequestType>(type: T, fields: Fields<T>): Promise<ReplyTo[T]> {
     const signaling = this.need();
-    return (this.encryption?.text ?? signaling).request(type, fields);
+    const telephones = this.encryption?.telephones;
+    const [admissions, lifetimeMs] = this.findAdmissions({ type, ...fields } as ClientRequest);
+    for (const id of admissions) telephones?.grant(id, performance.now(), lifetimeMs);
+    try {
+      return await (this.encryption?.text ?? signaling).request(type, fields);
+    } catch (e) {
+      for (const id of admissions) telephones?.cancel(id);
+      throw e;
+    }
+  }
+
+  // The telephones to which a request gives the meeting's keys, and how long that consent lasts.
+  private findAdmissions(request: ClientRequest): [string[], number] {
+    if (request.type === 'dial') return [[request.call], consentLifetimeMs.dial];
+    if (request.type !== 'admit' || !request.connectors || request.refuse) return [[], 0];
+    const callers = this.store.get().knocks.filter((k) => k.telephone && request.knocks?.includes(k.knock));
+    return [callers.map((k) => k.knock), consentLifetimeMs.admit];
   }
 
   /** Derives a key from the current epoch for an application's own use. */
@@ -203,10 +220,13 @@ export class Room {
     return this.encryption.exportKey(label);
   }
 
-  /** Host only: lets those in who wait, or sends them away; none named: everybody. */
-  async admit(knocks: string[], refuse: boolean): Promise<void> {
+  /** Host only: admits or denies the listed clients of the lobby; with an empty list, all of them. */
+  async admit(listed: string[], refuse: boolean): Promise<void> {
+    const waiting = this.store.get().knocks;
+    const connectors = !refuse && waiting.some((k) => k.telephone);
+    const knocks = connectors && listed.length === 0 ? waiting.map((k) => k.knock) : listed;
     let i = 0;
-    do await this.need().request('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse });
+    do await this.ask('admit', { knocks: knocks.slice(i, i + limits.tracksPerRequest), refuse, ...(connectors && { connectors }) });
     while ((i += limits.tracksPerRequest) < knocks.length);
   }
 

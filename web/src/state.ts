@@ -2,17 +2,19 @@
 // browser, no network, so that every change can be tested. Only the reducer
 // makes new states; the screens in ui/ read them.
 
+import { addCall, updateCall } from './calls';
+import type { OutgoingCall } from './calls';
 import { displayName, initialEncryption, memberOf, updateEncryption } from './e2ee/status';
 import type { EncryptionStatus, EncryptionUpdate, Pin } from './e2ee/status';
 import type { Text } from './i18n';
 import type { Devices, MediaProblem } from './media';
 import type { AccountPage, When } from './route';
-import type { BreakoutState, CaptionLineEvent, ChatLine, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Recurrence, Role, ServerEvent, Slot, Source, Track } from './wire';
+import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Recurrence, Role, ServerEvent, Slot, Source, Track } from './wire';
 
 /** The screen that the web client shows. */
 export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
 export type Panel = '' | 'people' | 'chat';
-export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption';
+export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone';
 /** State of the signaling connection. */
 export type Link = 'joining' | 'open' | 'resuming' | 'rejoining' | 'closing';
 /** State of the media connection, combining what the browser and the server report. */
@@ -77,6 +79,7 @@ export interface State {
   over: Over;
   devices: Devices;
   code: string; // the short code of the room, where one was asked for
+  dialIn: DialIn; // what the server's SIP gateways offer
   when: When | null; // a scheduled meeting is
   scheduled: Plan | null; // the server's entry for this room
   planned: Plan | null; // the one that has just been scheduled, while the dialog tells of it
@@ -94,6 +97,7 @@ export interface State {
   canRecord: boolean; // this server does
   door: Door; // who else may come in
   knocks: readonly Knocker[]; // who waits for a host; hosts know, others see none
+  calls: readonly OutgoingCall[];
   recordingBusy: boolean; // the host has asked to begin or end it
   breakouts: BreakoutState; // hosts see who is in them
   breakout: string; // the one that one is in, '' for the main room
@@ -127,6 +131,9 @@ export type Action =
   | { type: 'start' }
   | { type: 'preview'; room: string; when?: When | null; pin?: Pin }
   | { type: 'code'; code: string }
+  | { type: 'dialIn'; dialIn: DialIn }
+  | { type: 'dialing'; call: string; number: string }
+  | { type: 'callDismissed'; call: string }
   | { type: 'account'; page: AccountPage }
   | { type: 'name'; name: string }
   | { type: 'busy'; busy: State['busy'] }
@@ -180,7 +187,7 @@ export function initialState(name: string, language: string, look = plainLook): 
     screen: 'start', page: 'mine', room: '', name, busy: '', problem: '', needsOwner: false, over: 'left',
     devices: { microphone: [], camera: [], speaker: [] }, code: '', when: null, scheduled: null, planned: null, lobby: '', retryInSeconds: 0,
     me: '', role: 'participant', people: [], slots: [], speaker: '', spoke: '', encryption: initialEncryption,
-    recording: notRecorded, canRecord: false, recordingBusy: false, door: open, knocks: [],
+    recording: notRecorded, canRecord: false, recordingBusy: false, door: open, knocks: [], dialIn: {}, calls: [],
     own: { microphone: nothing, camera: nothing, screen: nothing },
     link: 'joining', media: 'connecting', receivers: 0, soundBlocked: false,
     breakouts: together, breakout: '', reactions: [], captionsIn: '', captions: [],
@@ -201,6 +208,12 @@ export function reduce(s: State, a: Action): State {
       };
     case 'code':
       return { ...s, code: a.code };
+    case 'dialIn':
+      return { ...s, dialIn: a.dialIn };
+    case 'dialing':
+      return { ...s, calls: addCall(s.calls, a.call, a.number) };
+    case 'callDismissed':
+      return { ...s, calls: s.calls.filter((c) => c.call !== a.call) };
     case 'account':
       return { ...initialState(s.name, s.language), screen: 'account', page: a.page, devices: s.devices };
     case 'name':
@@ -294,7 +307,7 @@ function joined(s: State, reply: JoinOK): State {
     room: reply.room, me: reply.participant, role: reply.role, people: reply.roster, slots: [], speaker: '', spoke: '', quality: {}, own,
     recording: reply.recording ?? notRecorded, canRecord: reply.canRecord ?? false, recordingBusy: false,
     door: reply.door ?? open, knocks: reply.knocks ?? [], breakouts: reply.breakouts ?? together, breakout: '',
-    reactions: [], captions: [], mine: [...s.mine, reply.participant],
+    calls: [], reactions: [], captions: [], mine: [...s.mine, reply.participant],
     encryption: { ...initialEncryption, pin: s.encryption.pin, log: s.encryption.log, alarms: s.encryption.alarms },
   };
 }
@@ -341,6 +354,8 @@ function event(s: State, e: ServerEvent): State {
       return { ...s, recording: e.recording };
     case 'door':
       return { ...s, door: e.door };
+    case 'call':
+      return { ...s, calls: updateCall(s.calls, e) };
     case 'knocked':
       return { ...s, knocks: [...s.knocks.filter((k) => k.knock !== e.knocker.knock), e.knocker] };
     case 'knockOver':
@@ -436,8 +451,8 @@ function tracks(s: State, participant: string, change: (list: Track[]) => Track[
   return { ...s, people: s.people.map((p) => (p.id === participant ? { ...p, tracks: change(p.tracks) } : p)) };
 }
 
-/** False for the roster entries of a broadcast and of a connector. */
-export const isPerson = (p: Participant): boolean => !p.broadcast && !p.connector;
+/** False for the roster entries of a broadcast and of a recorder. */
+export const isPerson = (p: Participant): boolean => !p.broadcast && (!p.connector || p.connector === 'telephone');
 
 /** The people in the meeting. */
 export function seats(s: State): readonly Participant[] {
@@ -457,7 +472,8 @@ export interface Tile {
   kind: 'person' | 'screen';
   self: boolean;
   host: boolean;
-  connector?: boolean;
+  connector?: boolean; // a recorder
+  telephone?: boolean;
   mid: string; // slot that shows it, '' if none or own
   video: string; // track id of the picture, '' if there is none or it is muted
   muted: boolean; // no sound from this person
@@ -512,7 +528,7 @@ export function tiles(s: State): Tile[] {
     const camera = by('camera');
     const screen = by('screen');
     const microphone = by('microphone');
-    const base = { participant: p.id, name: displayName(memberOf(s.encryption, p.id), p.name), self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand, ...(p.connector && { connector: true }) };
+    const base = { participant: p.id, name: displayName(memberOf(s.encryption, p.id), p.name), self, host: p.role === 'host', connected: p.connected || self, hand: !!p.hand, ...(!isPerson(p) && { connector: true }), ...(p.telephone && { telephone: true }) };
     if (screen && !screen.muted && !self) {
       screens.push({
         ...base, key: `${p.id}/screen`, kind: 'screen', mid: slotOf(screen.id), video: screen.id, muted: false, speaking: false, spoke: false,

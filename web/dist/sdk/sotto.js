@@ -119,14 +119,14 @@ var u = {
 	paused: !1,
 	log: [],
 	alarms: []
-};
-function d({ mode: e, members: t }, n) {
+}, d = ({ connector: e }) => e?.admission !== void 0, f = (e) => e.connector !== void 0 && !d(e);
+function p({ mode: e, members: t }, n) {
 	return e === "encrypted" ? t.find((e) => e.participant === n) : void 0;
 }
-function f(e, t) {
+function m(e, t) {
 	return e?.identity?.state === "verified" ? e.identity.name : t;
 }
-function p(e, t) {
+function h(e, t) {
 	if ("set" in t) return {
 		...e,
 		...t.set,
@@ -142,7 +142,7 @@ function p(e, t) {
 		alarms: [...e.alarms, n].slice(-8)
 	};
 }
-function m(e) {
+function g(e) {
 	return { set: e ? {
 		mode: "unsupported",
 		policy: e.policy
@@ -152,28 +152,43 @@ function m(e) {
 		causes: [{ kind: "policy" }]
 	} };
 }
+// src/calls.ts
+var ee = ({ state: e }) => e === "dialing" || e === "ringing";
+function te(e, t, n) {
+	return [...e.filter((e) => ee(e) || e.number !== n), {
+		call: t,
+		number: n,
+		state: "dialing"
+	}];
+}
+function ne(e, { call: t, state: n }) {
+	return e.flatMap((e) => e.call !== t || !ee(e) ? [e] : n === "answered" || n === "canceled" ? [] : [{
+		...e,
+		state: n
+	}]);
+}
 // src/state.ts
-var h = {
+var re = {
 	on: !1,
 	busy: !1,
 	problem: "",
 	track: ""
-}, g = {
+}, ie = {
 	active: !1,
 	since: 0,
 	by: ""
-}, _ = {
+}, ae = {
 	lobby: !1,
 	locked: !1
-}, ee = {
+}, oe = {
 	rooms: [],
 	endsAt: 0
-}, te = {
+}, se = {
 	layout: "auto",
 	self: "auto",
 	corner: 2
 };
-function ne(e, t, n = te) {
+function ce(e, t, n = se) {
 	return {
 		screen: "start",
 		page: "mine",
@@ -201,21 +216,23 @@ function ne(e, t, n = te) {
 		speaker: "",
 		spoke: "",
 		encryption: u,
-		recording: g,
+		recording: ie,
 		canRecord: !1,
 		recordingBusy: !1,
-		door: _,
+		door: ae,
 		knocks: [],
+		dialIn: {},
+		calls: [],
 		own: {
-			microphone: h,
-			camera: h,
-			screen: h
+			microphone: re,
+			camera: re,
+			screen: re
 		},
 		link: "joining",
 		media: "connecting",
 		receivers: 0,
 		soundBlocked: !1,
-		breakouts: ee,
+		breakouts: oe,
 		breakout: "",
 		reactions: [],
 		captionsIn: "",
@@ -237,22 +254,22 @@ function ne(e, t, n = te) {
 		language: t
 	};
 }
-function re(e, t) {
+function le(e, t) {
 	switch (t.type) {
 		case "start": return {
-			...ne(e.name, e.language, e.look),
+			...ce(e.name, e.language, e.look),
 			needsOwner: e.needsOwner,
 			devices: e.devices
 		};
 		case "preview": return {
-			...ne(e.name, e.language, e.look),
+			...ce(e.name, e.language, e.look),
 			screen: "preview",
 			room: t.room,
 			when: t.when ?? null,
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: h
+				screen: re
 			},
 			encryption: {
 				...u,
@@ -263,8 +280,20 @@ function re(e, t) {
 			...e,
 			code: t.code
 		};
+		case "dialIn": return {
+			...e,
+			dialIn: t.dialIn
+		};
+		case "dialing": return {
+			...e,
+			calls: te(e.calls, t.call, t.number)
+		};
+		case "callDismissed": return {
+			...e,
+			calls: e.calls.filter((e) => e.call !== t.call)
+		};
 		case "account": return {
-			...ne(e.name, e.language),
+			...ce(e.name, e.language),
 			screen: "account",
 			page: t.page,
 			devices: e.devices
@@ -301,7 +330,7 @@ function re(e, t) {
 			planned: t.plan
 		};
 		case "over": return {
-			...ne(e.name, e.language, e.look),
+			...ce(e.name, e.language, e.look),
 			screen: "over",
 			over: t.over,
 			problem: t.code ?? "",
@@ -309,7 +338,7 @@ function re(e, t) {
 			devices: e.devices,
 			own: {
 				...e.own,
-				screen: h
+				screen: re
 			},
 			needsOwner: e.needsOwner,
 			encryption: {
@@ -331,10 +360,10 @@ function re(e, t) {
 				}
 			}
 		};
-		case "joined": return ie(e, t.reply);
-		case "event": return ae(e, t.event);
+		case "joined": return ue(e, t.reply);
+		case "event": return de(e, t.event);
 		case "encryption": {
-			let n = p(e.encryption, t.update);
+			let n = h(e.encryption, t.update);
 			return n === e.encryption ? e : {
 				...e,
 				encryption: n
@@ -393,7 +422,7 @@ function re(e, t) {
 		};
 		case "history": return {
 			...e,
-			chat: se(e.chat, t.lines)
+			chat: pe(e.chat, t.lines)
 		};
 		case "edit": return {
 			...e,
@@ -437,7 +466,7 @@ function re(e, t) {
 		};
 	}
 }
-function ie(e, t) {
+function ue(e, t) {
 	let n = (e) => t.tracks.find((t) => t.source === e)?.track ?? "", r = {
 		microphone: {
 			...e.own.microphone,
@@ -468,13 +497,14 @@ function ie(e, t) {
 		spoke: "",
 		quality: {},
 		own: r,
-		recording: t.recording ?? g,
+		recording: t.recording ?? ie,
 		canRecord: t.canRecord ?? !1,
 		recordingBusy: !1,
-		door: t.door ?? _,
+		door: t.door ?? ae,
 		knocks: t.knocks ?? [],
-		breakouts: t.breakouts ?? ee,
+		breakouts: t.breakouts ?? oe,
 		breakout: "",
+		calls: [],
 		reactions: [],
 		captions: [],
 		mine: [...e.mine, t.participant],
@@ -486,9 +516,9 @@ function ie(e, t) {
 		}
 	};
 }
-function ae(e, t) {
+function de(e, t) {
 	switch (t.type) {
-		case "joined": return le({
+		case "joined": return he({
 			...e,
 			people: [...e.people.filter((e) => e.id !== t.participant.id), t.participant]
 		}, t.participant, !0);
@@ -497,7 +527,7 @@ function ae(e, t) {
 			people: e.people.map((e) => e.id === t.participant.id ? t.participant : e)
 		};
 		case "left": return {
-			...le(e, e.people.find((e) => e.id === t.participant), !1),
+			...he(e, e.people.find((e) => e.id === t.participant), !1),
 			people: e.people.filter((e) => e.id !== t.participant),
 			slots: e.slots.map((e) => e.participant === t.participant ? {
 				...e,
@@ -508,20 +538,20 @@ function ae(e, t) {
 			spoke: e.spoke === t.participant ? "" : e.spoke,
 			confirming: e.confirming === t.participant ? "" : e.confirming
 		};
-		case "trackAdded": return ue(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
+		case "trackAdded": return ge(e, t.participant, (e) => [...e.filter((e) => e.id !== t.track.id), t.track]);
 		case "trackRemoved": return {
-			...ue(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
+			...ge(e, t.participant, (e) => e.filter((e) => e.id !== t.track)),
 			slots: e.slots.map((e) => e.track === t.track ? {
 				...e,
 				track: "",
 				participant: ""
 			} : e)
 		};
-		case "trackMuted": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackMuted": return ge(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			muted: t.muted
 		} : e));
-		case "trackLive": return ue(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
+		case "trackLive": return ge(e, t.participant, (e) => e.map((e) => e.id === t.track ? {
 			...e,
 			live: !0
 		} : e));
@@ -550,6 +580,10 @@ function ae(e, t) {
 			...e,
 			door: t.door
 		};
+		case "call": return {
+			...e,
+			calls: ne(e.calls, t)
+		};
 		case "knocked": return {
 			...e,
 			knocks: [...e.knocks.filter((e) => e.knock !== t.knocker.knock), t.knocker]
@@ -560,7 +594,7 @@ function ae(e, t) {
 		};
 		case "chat": {
 			if (e.chat.some((e) => e.id === t.id)) return e;
-			let { type: n, ...r } = t, i = se(e.chat, [r]);
+			let { type: n, ...r } = t, i = pe(e.chat, [r]);
 			return e.panel === "chat" || t.from === e.me ? {
 				...e,
 				chat: i
@@ -583,7 +617,7 @@ function ae(e, t) {
 		case "chatDeleted": {
 			let n = e.chat[e.chat.findIndex((e) => e.id === t.id) + 1]?.id ?? "";
 			return {
-				...e.editing === t.id ? oe(e) : e,
+				...e.editing === t.id ? fe(e) : e,
 				chat: e.chat.filter((e) => e.id !== t.id),
 				unreadFrom: e.unreadFrom === t.id ? n : e.unreadFrom
 			};
@@ -604,7 +638,7 @@ function ae(e, t) {
 			breakouts: t.breakouts
 		};
 		case "moved": return {
-			...oe(e),
+			...fe(e),
 			breakout: t.room,
 			people: t.roster,
 			speaker: "",
@@ -633,19 +667,19 @@ function ae(e, t) {
 		default: return e;
 	}
 }
-function oe(e) {
+function fe(e) {
 	return e.editing ? {
 		...e,
 		editing: "",
 		draft: ""
 	} : e;
 }
-function se(e, t) {
-	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => ce(e.id) - ce(t.id)).slice(-500);
+function pe(e, t) {
+	return [...new Map([...e, ...t].map((e) => [e.id, e])).values()].sort((e, t) => me(e.id) - me(t.id)).slice(-500);
 }
-var ce = (e) => Number(e.slice(1));
-function le(e, t, n) {
-	if (!t || !de(t)) return e;
+var me = (e) => Number(e.slice(1));
+function he(e, t, n) {
+	if (!t || !_e(t)) return e;
 	let r = {
 		id: t.id,
 		name: t.name,
@@ -657,7 +691,7 @@ function le(e, t, n) {
 		passages: [...e.passages, r].slice(-100)
 	};
 }
-function ue(e, t, n) {
+function ge(e, t, n) {
 	return {
 		...e,
 		people: e.people.map((e) => e.id === t ? {
@@ -666,28 +700,29 @@ function ue(e, t, n) {
 		} : e)
 	};
 }
-var de = (e) => !e.broadcast && !e.connector;
-function fe(e) {
-	return e.people.filter(de);
+var _e = (e) => !e.broadcast && (!e.connector || e.connector === "telephone");
+function ve(e) {
+	return e.people.filter(_e);
 }
-function pe(e) {
+function ye(e) {
 	return e.people.filter((t) => t.id !== e.me).flatMap((e) => e.tracks.map((e) => e.id));
 }
-function me(e, ...t) {
+function be(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function he(e) {
+function xe(e) {
 	let t = (t) => e.slots.find((e) => e.track === t)?.mid ?? "", n = [], r = [];
 	for (let i of e.people.filter((e) => !e.broadcast)) {
 		let a = i.id === e.me, o = (e) => i.tracks.find((t) => t.source === e), s = o("camera"), c = o("screen"), l = o("microphone"), u = {
 			participant: i.id,
-			name: f(d(e.encryption, i.id), i.name),
+			name: m(p(e.encryption, i.id), i.name),
 			self: a,
 			host: i.role === "host",
 			connected: i.connected || a,
 			hand: !!i.hand,
-			...i.connector && { connector: !0 }
+			...!_e(i) && { connector: !0 },
+			...i.telephone && { telephone: !0 }
 		};
 		c && !c.muted && !a && n.push({
 			...u,
@@ -700,51 +735,51 @@ function he(e) {
 			spoke: !1,
 			pinned: e.pinned === `${i.id}/screen`,
 			spotlight: !1,
-			quality: me(e, c)
+			quality: be(e, c)
 		});
-		let p = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, m = a ? !e.own.microphone.on : l?.muted ?? !0, h = {
+		let d = a ? e.own.camera.on && !e.own.camera.busy : s !== void 0 && !s.muted, f = a ? !e.own.microphone.on : l?.muted ?? !0, h = {
 			...u,
 			key: i.id,
 			kind: "person",
-			mid: p && !a ? t(s?.id ?? "") : "",
-			video: p ? s?.id || "own" : "",
-			muted: m,
-			speaking: !m && e.speaker === i.id,
+			mid: d && !a ? t(s?.id ?? "") : "",
+			video: d ? s?.id || "own" : "",
+			muted: f,
+			speaking: !f && e.speaker === i.id,
 			spoke: e.spoke === i.id,
 			pinned: !a && e.pinned === i.id,
 			spotlight: i.spotlight ?? !1,
-			quality: me(e, l, s)
+			quality: be(e, l, s)
 		};
 		a ? r.unshift(h) : r.push(h);
 	}
 	return [...n, ...r];
 }
 // src/settings.ts
-var ge = "sotto.";
-function _e(e) {
+var Se = "sotto.";
+function Ce(e) {
 	try {
-		return localStorage.getItem(ge + e);
+		return localStorage.getItem(Se + e);
 	} catch {
 		return null;
 	}
 }
-function ve(e, t) {
+function we(e, t) {
 	try {
-		t === "" ? localStorage.removeItem(ge + e) : localStorage.setItem(ge + e, t);
+		t === "" ? localStorage.removeItem(Se + e) : localStorage.setItem(Se + e, t);
 	} catch {}
 }
-function ye(e) {
-	return _e(e) ?? "";
+function Te(e) {
+	return Ce(e) ?? "";
 }
-function be(e, t) {
-	ve(e, t);
+function Ee(e, t) {
+	we(e, t);
 }
 // src/audio.ts
-var xe = [
+var De = [
 	523.25,
 	659.25,
 	783.99
-], Se = 1400, Ce = class {
+], Oe = 1400, ke = class {
 	holder;
 	sinks = /* @__PURE__ */ new Map();
 	blocked;
@@ -770,14 +805,14 @@ var xe = [
 	route(e = !0) {
 		for (let t of this.sinks.values()) this.choose(t, e);
 	}
-	async chime(e = xe) {
+	async chime(e = De) {
 		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = t.currentTime + .05;
 		e.forEach((e, i) => {
 			let a = t.createOscillator(), o = t.createGain(), s = r + i * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
 		});
 		let i = document.createElement("audio");
-		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Se)), i.srcObject = null, await t.close();
+		this.choose(i), i.srcObject = n.stream, await i.play().catch(() => void 0), await new Promise((e) => setTimeout(e, Oe)), i.srcObject = null, await t.close();
 	}
 	add(e) {
 		let t = document.createElement("audio");
@@ -789,27 +824,27 @@ var xe = [
 		});
 	}
 	choose(e, t = !0) {
-		let n = t ? ye("speaker") : "";
+		let n = t ? Te("speaker") : "";
 		"setSinkId" in e && (n || e.sinkId) && e.setSinkId(n).catch(() => void 0);
 	}
 };
 // src/entry.ts
-function we(e) {
+function Ae(e) {
 	let t = new URL("/ws", e);
 	return t.protocol = t.protocol.replace("http", "ws"), t.href;
 }
 // src/trace.ts
-var Te = 400, Ee = [];
-function v(e, t) {
-	Ee.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Ee.length > Te && Ee.splice(0, Ee.length - Te);
+var je = 400, Me = [];
+function _(e, t) {
+	Me.push(`${(performance.now() / 1e3).toFixed(3)} ${e}${t === void 0 ? "" : " " + String(t)}`), Me.length > je && Me.splice(0, Me.length - je);
 }
 // src/media.ts
-var De = class extends Error {
+var Ne = class extends Error {
 	problem;
 	constructor(e, t) {
 		super(String(t)), this.name = "MediaFailure", this.problem = e;
 	}
-}, Oe = class {
+}, Pe = class {
 	opened = /* @__PURE__ */ new Map();
 	opening = /* @__PURE__ */ new Map();
 	ended;
@@ -825,7 +860,7 @@ var De = class extends Error {
 		return this.opened.get(e)?.device.getSettings().deviceId ?? "";
 	}
 	async open(e) {
-		let t = this.begin(e), n = ye(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
+		let t = this.begin(e), n = Te(e), r = n ? { deviceId: { ideal: n } } : {}, i = e === "microphone" ? { audio: {
 			...r,
 			echoCancellation: !0,
 			noiseSuppression: !0,
@@ -835,24 +870,24 @@ var De = class extends Error {
 			width: { ideal: 1280 },
 			height: { ideal: 720 },
 			frameRate: { ideal: 30 }
-		} }, a = (await je(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
-		if (!a) throw new De("missing", e);
-		e === "camera" && await Ne(a);
-		let o = e === "camera" && Ae() ? await this.blur(a, t) : {
+		} }, a = (await Le(() => navigator.mediaDevices.getUserMedia(i))).getTracks()[0];
+		if (!a) throw new Ne("missing", e);
+		e === "camera" && await ze(a);
+		let o = e === "camera" && Ie() ? await this.blur(a, t) : {
 			track: a,
 			device: a
 		};
 		e === "camera" && (o.track.contentHint = "motion"), this.keep(e, o, t);
 	}
 	async openScreen() {
-		let e = this.begin("screen"), t = await je(() => navigator.mediaDevices.getDisplayMedia({
+		let e = this.begin("screen"), t = await Le(() => navigator.mediaDevices.getDisplayMedia({
 			video: { frameRate: {
 				ideal: 15,
 				max: 30
 			} },
 			audio: { restrictOwnAudio: !0 }
 		})), [n] = t.getVideoTracks(), [r] = t.getAudioTracks();
-		if (!n) throw new De("missing", "screen");
+		if (!n) throw new Ne("missing", "screen");
 		n.contentHint = "detail", this.keep("screen", {
 			track: n,
 			device: n
@@ -863,7 +898,7 @@ var De = class extends Error {
 	}
 	close(e) {
 		let t = this.opened.get(e);
-		this.opened.delete(e), t && ke(t);
+		this.opened.delete(e), t && Fe(t);
 	}
 	giveUp(e) {
 		this.opening.get(e)?.abort();
@@ -878,10 +913,10 @@ var De = class extends Error {
 		return this.opening.set(e, t), t.signal;
 	}
 	keep(e, t, n) {
-		if (this.opening.delete(e), this.close(e), n.aborted) return ke(t);
+		if (this.opening.delete(e), this.close(e), n.aborted) return Fe(t);
 		this.opened.set(e, t);
 		let { width: r, height: i } = t.device.getSettings();
-		v("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
+		_("opened", `${e} ${r ?? ""}x${i ?? ""}`), t.track.onended = () => {
 			this.opened.get(e) === t && (this.close(e), this.ended(e));
 		};
 	}
@@ -900,26 +935,26 @@ var De = class extends Error {
 		try {
 			return await Promise.race([r, i]);
 		} catch (t) {
-			throw e.stop(), new De("blur", t);
+			throw e.stop(), new Ne("blur", t);
 		}
 	}
 };
-function ke({ track: e, device: t, stop: n }) {
+function Fe({ track: e, device: t, stop: n }) {
 	e.onended = null, n?.(), t.stop();
 }
-function Ae() {
-	return ye("blur") === "on";
+function Ie() {
+	return Te("blur") === "on";
 }
-async function je(e) {
-	if (!window.isSecureContext || !navigator.mediaDevices) throw new De("insecure", "no secure context");
+async function Le(e) {
+	if (!window.isSecureContext || !navigator.mediaDevices) throw new Ne("insecure", "no secure context");
 	try {
 		return await e();
 	} catch (e) {
 		let t = e instanceof DOMException ? e.name : "";
-		throw v("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new De("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new De("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new De("missing", e) : new De("busy", e);
+		throw _("capture refused", t), t === "NotAllowedError" && /system/i.test(String(e)) ? new Ne("system", e) : t === "NotAllowedError" || t === "SecurityError" ? new Ne("denied", e) : t === "NotFoundError" || t === "OverconstrainedError" ? new Ne("missing", e) : new Ne("busy", e);
 	}
 }
-async function Me() {
+async function Re() {
 	let e = {
 		microphone: [],
 		camera: [],
@@ -935,7 +970,7 @@ async function Me() {
 	});
 	return e;
 }
-async function Ne(e) {
+async function ze(e) {
 	let { width: t = 0, height: n = 0, resizeMode: r } = e.getSettings();
 	if (r !== "crop-and-scale" || n > t) return;
 	let { width: i, height: a } = e.getCapabilities();
@@ -945,10 +980,10 @@ async function Ne(e) {
 		width: { ideal: 720 },
 		height: { ideal: 1280 }
 	};
-	await e.applyConstraints(o).catch((e) => v("camera stays cropped", String(e)));
+	await e.applyConstraints(o).catch((e) => _("camera stays cropped", String(e)));
 }
 // src/publishing.ts
-var Pe = class {
+var Be = class {
 	store;
 	media;
 	failed;
@@ -1047,7 +1082,7 @@ var Pe = class {
 		this.media.close("screen"), this.media.close("screen-audio");
 		let e = ["screen", "screen-audio"], t = e.flatMap((e) => this.ids.get(e) ?? []);
 		for (let t of e) this.ids.delete(t);
-		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => v("unpublish", a(e).code));
+		this.own("screen", { track: "" }), t.length > 0 && await this.session?.unpublish(t).catch((e) => _("unpublish", a(e).code));
 	}
 	async tell(e, t) {
 		let n = this.session;
@@ -1083,7 +1118,7 @@ var Pe = class {
 		try {
 			return await (e === "screen" ? this.media.openScreen() : this.media.open(e)), this.own(e, { busy: !1 }), this.obey(e), this.media.track(e) !== null;
 		} catch (t) {
-			let n = t instanceof De ? t.problem : "busy";
+			let n = t instanceof Ne ? t.problem : "busy";
 			return this.own(e, {
 				busy: !1,
 				on: !1,
@@ -1106,50 +1141,50 @@ var Pe = class {
 		});
 	}
 	after(e, t) {
-		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => v(e, String(t)));
+		let { closings: n } = this.media, r = (this.chains.get(e) ?? Promise.resolve()).then(() => n === this.media.closings ? t() : void 0).catch((t) => _(e, String(t)));
 		return this.chains.set(e, r), r;
 	}
-}, Fe = new TextEncoder();
-function y(e) {
-	return Fe.encode(e);
+}, Ve = new TextEncoder();
+function v(e) {
+	return Ve.encode(e);
 }
-function b(...e) {
+function y(...e) {
 	let t = new Uint8Array(e.reduce((e, t) => e + t.length, 0)), n = 0;
 	for (let r of e) t.set(r, n), n += r.length;
 	return t;
 }
-function x(e, t) {
+function b(e, t) {
 	let n = new Uint8Array(t);
 	for (let r = t - 1; r >= 0; r--) n[r] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Ie(e) {
-	return b(x(e.length, 2), e);
+function He(e) {
+	return y(b(e.length, 2), e);
 }
-function S(e, t) {
+function x(e, t) {
 	let n = e.length ^ t.length;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function Le(e) {
+function Ue(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function Re(e) {
+function We(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw C();
+		throw S();
 	}
 }
-function ze(e) {
+function Ge(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function Be(e) {
+async function Ke(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var C = () => new i("sealed", "malformed message"), Ve = class {
+var S = () => new i("sealed", "malformed message"), qe = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1159,31 +1194,31 @@ var C = () => new i("sealed", "malformed message"), Ve = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw C();
+		if (e > this.left) throw S();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw C();
+		if (!Number.isSafeInteger(t)) throw S();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw C();
+		if (this.left > 0) throw S();
 	}
-}, He = y("sotto1"), Ue = {
+}, Je = v("sotto1"), Ye = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, We = 4096, Ge = 64;
-function Ke({ room: e, pin: t, epochOffset: n }) {
-	return b(He, x(Ue[t], 1), x(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), y(e));
+}, Xe = 4096, Ze = 64;
+function Qe({ room: e, pin: t, epochOffset: n }) {
+	return y(Je, b(Ye[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function qe(e) {
-	let t = new Ve(e), n = t.take(He.length), r = t.integer(1), i = Object.keys(Ue).find((e) => Ue[e] === r);
-	if (!S(n, He) || i === void 0) throw Error("e2ee: unknown kind of group");
+function $e(e) {
+	let t = new qe(e), n = t.take(Je.length), r = t.integer(1), i = Object.keys(Ye).find((e) => Ye[e] === r);
+	if (!x(n, Je) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1191,59 +1226,61 @@ function qe(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function Je(e) {
+function et(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function Ye(e) {
+function tt(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var Xe = (e) => [...Ye(e).replace(/[\n\t]/g, " ")].slice(0, Ge).join("");
-function Ze({ participant: e, name: t }, n = null) {
-	let r = y(JSON.stringify({
+var nt = (e) => [...tt(e).replace(/[\n\t]/g, " ")].slice(0, Ze).join("");
+function rt({ participant: e, name: t }, n = null) {
+	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > We ? Ze({
+	return n && r.length > Xe ? rt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function Qe(e) {
-	if (e.length > We) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = Je(e);
+function it(e) {
+	if (e.length > Xe) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = et(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: Xe(n)
+		name: nt(n)
 	};
 }
-function $e({ credential: e, signatureKey: t }) {
-	let n = Qe(e), { connector: r, admittedBy: i } = Je(e);
+function at({ credential: e, signatureKey: t }) {
+	let n = it(e), { connector: r, admittedBy: i, admission: a } = et(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
+	let o = r === "telephone" && { admission: typeof a == "string" ? a : "" };
 	return {
 		...n,
 		connector: {
 			admittedBy: i,
-			key: btoa(String.fromCharCode(...t))
+			key: btoa(String.fromCharCode(...t)),
+			...o
 		}
 	};
 }
-function et(e) {
-	let t = new Ve(e);
+function ot(e) {
+	let t = new qe(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var tt = class extends Error {
+var st = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, nt = class extends tt {}, rt = class extends tt {}, it = class extends tt {}, at = class extends tt {}, ot = class extends tt {}, st = class extends tt {}, ct = class extends tt {}, lt = class extends tt {}, ut = class extends tt {}, dt = class extends tt {}, ft = class extends tt {}, pt = mt(globalThis, {});
-function mt(e, t) {
+}, ct = class extends st {}, lt = class extends st {}, ut = class extends st {}, dt = class extends st {}, ft = class extends st {}, pt = class extends st {}, mt = class extends st {}, ht = class extends st {}, gt = class extends st {}, _t = class extends st {}, vt = class extends st {}, yt = bt(globalThis, {});
+function bt(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1271,16 +1308,16 @@ function mt(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function ht() {
-	if (pt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function xt() {
+	if (yt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new ft(e);
+		throw new vt(e);
 	}
 }
-var gt = class {
+var St = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1290,14 +1327,14 @@ var gt = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await ht());
+		this._api === void 0 && (this._api = await xt());
 	}
-}, _t = {
+}, Ct = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, vt = {
+}, wt = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1310,45 +1347,45 @@ var gt = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, yt = {
+}, Tt = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, w = /* @__PURE__ */ new Uint8Array(), bt = /* @__PURE__ */ new Uint8Array([
+}, C = /* @__PURE__ */ new Uint8Array(), Et = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), xt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function St(e, t) {
+]), Dt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Ot(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function Ct(...e) {
+function kt(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function wt(e) {
+function At(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function Tt(e, t) {
+function jt(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Et = /* @__PURE__ */ new Uint8Array([
+var Mt = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1357,13 +1394,13 @@ var Et = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Dt(e) {
-	return new Uint8Array(T(e));
+function Nt(e) {
+	return new Uint8Array(w(e));
 }
-function T(e) {
+function w(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Ot = class extends gt {
+var Pt = class extends St {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1379,7 +1416,7 @@ var Ot = class extends gt {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: w
+			value: C
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1400,14 +1437,14 @@ var Ot = class extends gt {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), Ct(Et, this._suiteId, e, t);
+		return this._checkInit(), kt(Mt, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), Ct(new Uint8Array([n >> 8, n]), Et, this._suiteId, e, t);
+		return this._checkInit(), kt(new Uint8Array([n >> 8, n]), Mt, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : T(e), r = T(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : w(e), r = w(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1417,7 +1454,7 @@ var Ot = class extends gt {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = T(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = w, s = Dt(t);
+		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Nt(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1428,12 +1465,12 @@ var Ot = class extends gt {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = T(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = w(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: T(e),
-			info: T(n)
+			salt: w(e),
+			info: w(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1443,9 +1480,9 @@ var Ot = class extends gt {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === w) throw Error("Not initialized. Call init()");
+		if (this._suiteId === C) throw Error("Not initialized. Call init()");
 	}
-}, kt = class extends Ot {
+}, Ft = class extends Pt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1468,7 +1505,7 @@ var Ot = class extends gt {
 			}
 		});
 	}
-}, At = /* @__PURE__ */ new Uint8Array([
+}, It = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1476,7 +1513,7 @@ var Ot = class extends gt {
 	112,
 	114,
 	107
-]), jt = /* @__PURE__ */ new Uint8Array([
+]), Lt = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1490,7 +1527,7 @@ var Ot = class extends gt {
 	114,
 	101,
 	116
-]), Mt = class {
+]), Rt = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1528,20 +1565,20 @@ var Ot = class extends gt {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(bt);
-		r.set(St(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(Et);
+		r.set(Ot(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(T(e));
+		return await this._prim.deserializePublicKey(w(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(T(e));
+		return await this._prim.deserializePrivateKey(w(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1550,58 +1587,58 @@ var Ot = class extends gt {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = T(e);
-		if (t.byteLength > 8192) throw new nt("Too long ikm");
+		let t = w(e);
+		if (t.byteLength > 8192) throw new ct("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : xt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = w, a = w, o = w;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : Dt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = C, a = C, o = C;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = w;
+			let s = C;
 			if (e.senderKey !== void 0) {
-				let t = xt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Ct(a, o), a.fill(0), o.fill(0);
-				let n = xt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = Dt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = kt(a, o), a.fill(0), o.fill(0);
+				let n = Dt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = Ct(new Uint8Array(n), new Uint8Array(r), s);
+			let c = kt(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new at(e);
+			throw new dt(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = T(e.enc), n = await this._prim.deserializePublicKey(t), r = xt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = xt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = w, s = w, c = w;
+		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = Dt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Dt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = w;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Ct(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = Ct(new Uint8Array(t), new Uint8Array(a), i);
+			let i = C;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = kt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = kt(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new ot(e);
+			throw new ft(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(At, e);
+		let n = this._kdf.buildLabeledIkm(It, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(jt, t, this.secretSize);
-			return await this._kdf.extractAndExpand(w, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Lt, t, this.secretSize);
+			return await this._kdf.extractAndExpand(C, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, Nt = ["deriveBits"], Pt = /* @__PURE__ */ new Uint8Array([
+}, zt = ["deriveBits"], Bt = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1609,7 +1646,7 @@ var Ot = class extends gt {
 	112,
 	114,
 	107
-]), Ft = /* @__PURE__ */ new Uint8Array([115, 107]), It = /* @__PURE__ */ new Uint8Array([
+]), Vt = /* @__PURE__ */ new Uint8Array([115, 107]), Ht = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1619,7 +1656,7 @@ var Ot = class extends gt {
 	97,
 	116,
 	101
-]), Lt = {
+]), Ut = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1661,7 +1698,7 @@ var Ot = class extends gt {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Rt = {
+}, Wt = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1700,7 +1737,7 @@ var Ot = class extends gt {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, zt = {
+}, Gt = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1740,22 +1777,22 @@ var Ot = class extends gt {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Bt(e, t) {
+function Kt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function Vt(e, t) {
+function qt(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Ht(e) {
+function Jt(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Ut = class extends gt {
+var Yt = class extends St {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1792,15 +1829,15 @@ var Ut = class extends gt {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !0);
+			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1808,17 +1845,17 @@ var Ut = class extends gt {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wt(t.d).buffer;
+			return At(t.d).buffer;
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !1);
+			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1828,32 +1865,32 @@ var Ut = class extends gt {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, Nt);
+			return await this._api.generateKey(this._alg, !0, zt);
 		} catch (e) {
-			throw new ft(e);
+			throw new vt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = T(e), n = await this._hkdf.labeledExtract(w, Pt, new Uint8Array(t)), r = Bt(this._curve.n, this._nSk), i;
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Bt, new Uint8Array(t)), r = Kt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, It, St(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Ht(t) && Vt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ht, Ot(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Jt(t) && qt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new dt(e);
+			throw new _t(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1864,11 +1901,11 @@ var Ut = class extends gt {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Nt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, zt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async dh(e, t) {
@@ -1878,7 +1915,7 @@ var Ut = class extends gt {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1893,32 +1930,32 @@ var Ut = class extends gt {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
+		return await this._api.importKey("jwk", e, this._alg, !0, zt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, Nt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, zt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Wt(e) {
+function Xt(e) {
 	switch (e) {
-		case vt.DhkemP256HkdfSha256: return Lt;
-		case vt.DhkemP384HkdfSha384: return Rt;
-		case vt.DhkemP521HkdfSha512: return zt;
-		default: throw new ft(`Unsupported KEM ID for Ec: ${e}`);
+		case wt.DhkemP256HkdfSha256: return Ut;
+		case wt.DhkemP384HkdfSha384: return Wt;
+		case wt.DhkemP521HkdfSha512: return Gt;
+		default: throw new vt(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Gt = class extends Ut {
+var Zt = class extends Yt {
 	constructor(e, t) {
-		super(Wt(e), t);
+		super(Xt(e), t);
 	}
-}, Kt = ["encrypt", "decrypt"], qt = class extends gt {
+}, Qt = ["encrypt", "decrypt"], $t = class extends St {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1930,25 +1967,25 @@ var Gt = class extends Ut {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = T(e);
+		}), this._rawKey = w(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: T(e),
-			additionalData: T(n)
+			iv: w(e),
+			additionalData: w(n)
 		};
-		return await this._api.encrypt(r, this._key, T(t));
+		return await this._api.encrypt(r, this._key, w(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: T(e),
-			additionalData: T(n)
+			iv: w(e),
+			additionalData: w(n)
 		};
-		return await this._api.decrypt(r, this._key, T(t));
+		return await this._api.decrypt(r, this._key, w(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1957,15 +1994,15 @@ var Gt = class extends Ut {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Kt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Qt);
 	}
-}, Jt = class {
+}, en = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.Aes128Gcm
+			value: Tt.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -1984,15 +2021,15 @@ var Gt = class extends Ut {
 		});
 	}
 	createEncryptionContext(e) {
-		return new qt(e);
+		return new $t(e);
 	}
-}, Yt = class extends Jt {
+}, tn = class extends en {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.Aes256Gcm
+			value: Tt.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2010,13 +2047,13 @@ var Gt = class extends Ut {
 			value: 16
 		});
 	}
-}, Xt = class {
+}, nn = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: yt.ExportOnly
+			value: Tt.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2035,21 +2072,21 @@ var Gt = class extends Ut {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new ft("Export only");
+		throw new vt("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function Zt() {
+function rn() {
 	return new Promise((e, t) => {
-		t(new ft("Not supported"));
+		t(new vt("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var Qt = new Uint8Array([
+var an = new Uint8Array([
 	115,
 	101,
 	99
-]), $t = class {
+]), on = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2069,21 +2106,21 @@ var Qt = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await Zt();
+		return await rn();
 	}
 	async open(e, t) {
-		return await Zt();
+		return await rn();
 	}
 	async export(e, t) {
-		let n = T(e);
-		if (n.byteLength > 8192) throw new nt("Too long exporter context");
+		let n = w(e);
+		if (n.byteLength > 8192) throw new ct("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, Qt, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, an, new Uint8Array(n), t);
 		} catch (e) {
-			throw new st(e);
+			throw new pt(e);
 		}
 	}
-}, en = class extends $t {}, tn = class extends $t {
+}, sn = class extends on {}, cn = class extends on {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2092,7 +2129,7 @@ var Qt = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, nn = class extends $t {
+}, ln = class extends on {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2129,97 +2166,97 @@ var Qt = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = St(e.seq, e.baseNonce.byteLength);
-		return Tt(e.baseNonce, t).buffer;
+		let t = Ot(e.seq, e.baseNonce.byteLength);
+		return jt(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new ut("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new gt("Message limit reached");
 		e.seq += 1;
 	}
-}, rn = function(e, t, n, r) {
+}, un = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, an = function(e, t, n, r, i) {
+}, dn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, on, sn = class {
+}, fn, pn = class {
 	constructor() {
-		on.set(this, Promise.resolve());
+		fn.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = rn(this, on, "f");
-		return an(this, on, t, "f"), await n, e;
+		}), n = un(this, fn, "f");
+		return dn(this, fn, t, "f"), await n, e;
 	}
 };
-on = /* @__PURE__ */ new WeakMap();
+fn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var cn = function(e, t, n, r) {
+var mn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, ln = function(e, t, n, r, i) {
+}, hn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, un, dn = class extends nn {
+}, gn, _n = class extends ln {
 	constructor() {
-		super(...arguments), un.set(this, void 0);
+		super(...arguments), gn.set(this, void 0);
 	}
-	async open(e, t = w.buffer) {
-		ln(this, un, cn(this, un, "f") ?? new sn(), "f");
-		let n = await cn(this, un, "f").lock(), r;
+	async open(e, t = C.buffer) {
+		hn(this, gn, mn(this, gn, "f") ?? new pn(), "f");
+		let n = await mn(this, gn, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), T(e), T(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), w(e), w(t));
 		} catch (e) {
-			throw new lt(e);
+			throw new ht(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-un = /* @__PURE__ */ new WeakMap();
+gn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var fn = function(e, t, n, r) {
+var vn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, pn = function(e, t, n, r, i) {
+}, yn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, mn, hn = class extends nn {
+}, bn, xn = class extends ln {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), mn.set(this, void 0), this.enc = r;
+		}), bn.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = w.buffer) {
-		pn(this, mn, fn(this, mn, "f") ?? new sn(), "f");
-		let n = await fn(this, mn, "f").lock(), r;
+	async seal(e, t = C.buffer) {
+		yn(this, bn, vn(this, bn, "f") ?? new pn(), "f");
+		let n = await vn(this, bn, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), T(e), T(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
 		} catch (e) {
-			throw new ct(e);
+			throw new mt(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-mn = /* @__PURE__ */ new WeakMap();
+bn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var gn = new Uint8Array([
+var Sn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2230,11 +2267,11 @@ var gn = new Uint8Array([
 	110,
 	99,
 	101
-]), _n = new Uint8Array([
+]), Cn = new Uint8Array([
 	101,
 	120,
 	112
-]), vn = new Uint8Array([
+]), wn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2244,11 +2281,11 @@ var gn = new Uint8Array([
 	97,
 	115,
 	104
-]), yn = new Uint8Array([
+]), Tn = new Uint8Array([
 	107,
 	101,
 	121
-]), bn = new Uint8Array([
+]), En = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2260,14 +2297,14 @@ var gn = new Uint8Array([
 	97,
 	115,
 	104
-]), xn = new Uint8Array([
+]), Dn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), Sn = new Uint8Array([
+]), On = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2278,7 +2315,7 @@ var gn = new Uint8Array([
 	0,
 	0,
 	0
-]), Cn = class extends gt {
+]), kn = class extends St {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2300,10 +2337,10 @@ var gn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new nt("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new nt("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new nt("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(Sn), this._suiteId.set(St(this._kem.id, 2), 4), this._suiteId.set(St(this._kdf.id, 2), 6), this._suiteId.set(St(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new ct("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new ct("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new ct("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(On), this._suiteId.set(Ot(this._kem.id, 2), 4), this._suiteId.set(Ot(this._kdf.id, 2), 6), this._suiteId.set(Ot(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2317,32 +2354,32 @@ var gn = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? _t.Base : _t.Auth : e.senderKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? Ct.Base : Ct.Auth : e.senderKey === void 0 ? Ct.Psk : Ct.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? _t.Base : _t.Auth : e.senderPublicKey === void 0 ? _t.Psk : _t.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Ct.Base : Ct.Auth : e.senderPublicKey === void 0 ? Ct.Psk : Ct.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = w.buffer) {
+	async seal(e, t, n = C.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = w.buffer) {
+	async open(e, t, n = C.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? w : Dt(n.psk.id), i = await this._kdf.labeledExtract(w, bn, r), a = n.info === void 0 ? w : Dt(n.info), o = await this._kdf.labeledExtract(w, vn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? C : Nt(n.psk.id), i = await this._kdf.labeledExtract(C, En, r), a = n.info === void 0 ? C : Nt(n.info), o = await this._kdf.labeledExtract(C, wn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? w : Dt(n.psk.key), l = this._kdf.buildLabeledIkm(xn, c), u = this._kdf.buildLabeledInfo(_n, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === yt.ExportOnly) return {
+		let c = n.psk === void 0 ? C : Nt(n.psk.key), l = this._kdf.buildLabeledIkm(Dn, c), u = this._kdf.buildLabeledInfo(Cn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === Tt.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(yn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(gn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Tn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Sn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2353,28 +2390,28 @@ var gn = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new tn(this._api, this._kdf, i.exporterSecret, n) : new hn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new cn(this._api, this._kdf, i.exporterSecret, n) : new xn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new en(this._api, this._kdf, r.exporterSecret) : new dn(this._api, this._kdf, r);
+		return r.key === void 0 ? new sn(this._api, this._kdf, r.exporterSecret) : new _n(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new nt("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new ct("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new nt("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new nt("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new nt("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new ct("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new ct("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new ct("Too long psk.id");
 		}
 	}
-}, wn = class extends Mt {
+}, An = class extends Rt {
 	constructor() {
-		let e = new kt(), t = new Gt(vt.DhkemP256HkdfSha256, e);
-		super(vt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Ft(), t = new Zt(wt.DhkemP256HkdfSha256, e);
+		super(wt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.DhkemP256HkdfSha256
+			value: wt.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2397,7 +2434,7 @@ var gn = new Uint8Array([
 			value: 32
 		});
 	}
-}, Tn = class extends Cn {}, En = class extends wn {}, Dn = class extends kt {}, On = "X25519", kn = new Uint8Array([
+}, jn = class extends kn {}, Mn = class extends An {}, Nn = class extends Ft {}, Pn = "X25519", Fn = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2414,10 +2451,10 @@ var gn = new Uint8Array([
 	34,
 	4,
 	32
-]), An = /* @__PURE__ */ (() => {
+]), In = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), jn = class extends gt {
+})(), Ln = class extends St {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2449,22 +2486,22 @@ var gn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: On }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = kn;
+		}), this._alg = { name: Pn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Fn;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !0);
+			return await this._importRawKey(w(e), !0);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2472,17 +2509,17 @@ var gn = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return wt(t.d).buffer;
+			return At(t.d).buffer;
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(T(e), !1);
+			return await this._importRawKey(w(e), !1);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2492,27 +2529,27 @@ var gn = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new it(e);
+			throw new ut(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(On, !0, Nt);
+			return await this._api.generateKey(Pn, !0, zt);
 		} catch (e) {
-			throw new ft(e);
+			throw new vt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = T(e), n = await this._hkdf.labeledExtract(w, Pt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Ft, w, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = w(e), n = await this._hkdf.labeledExtract(C, Bt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Vt, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new dt(e);
+			throw new _t(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2522,13 +2559,13 @@ var gn = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", An.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: On,
+				let t = await this._api.importKey("raw", In.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: Pn,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new it(e);
+				throw new ut(e);
 			}
 		}
 	}
@@ -2536,11 +2573,11 @@ var gn = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: On,
+				name: Pn,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new rt(e);
+			throw new lt(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2550,26 +2587,26 @@ var gn = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== On) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== Pn) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, Nt);
+		return await this._api.importKey("jwk", e, this._alg, !0, zt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Nt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, zt);
 	}
-}, Mn = class extends Mt {
+}, Rn = class extends Rt {
 	constructor() {
-		let e = new kt();
-		super(vt.DhkemX25519HkdfSha256, new jn(e), e), Object.defineProperty(this, "id", {
+		let e = new Ft();
+		super(wt.DhkemX25519HkdfSha256, new Ln(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: vt.DhkemX25519HkdfSha256
+			value: wt.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2594,26 +2631,26 @@ var gn = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function E(e) {
+function T(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function Nn(e) {
+function zn(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Pn(e) {
+function Bn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Fn(e) {
+function Vn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2621,102 +2658,102 @@ function Fn(e) {
 		return n;
 	}
 }
-function In(e, t) {
+function Hn(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Ln(e) {
+function Un(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Rn(e, t) {
+function Wn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, Nn(n));
+			let r = await e.digest(t, zn(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await zn(n, t), Nn(r));
+			let i = await e.sign("HMAC", await Gn(n, t), zn(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await zn(n, t), Nn(r), Nn(i));
+			return e.verify("HMAC", await Gn(n, t), zn(r), zn(i));
 		}
 	};
 }
-function zn(e, t) {
-	return crypto.subtle.importKey("raw", Nn(e), {
+function Gn(e, t) {
+	return crypto.subtle.importKey("raw", zn(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Bn(e) {
+function Kn(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(E(t), E(n));
+			let r = await e.extract(T(t), T(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(E(t), E(n), r);
+			let i = await e.expand(T(t), T(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var Vn = { randomBytes(e) {
+var qn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Hn = class extends Error {
+} }, Jn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, D = class extends Hn {
+}, E = class extends Jn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, O = class extends Hn {
+}, D = class extends Jn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Un = class extends Hn {
+}, Yn = class extends Jn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Wn = class extends Hn {
+}, Xn = class extends Jn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Gn = class extends Hn {
+}, Zn = class extends Jn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, k = class extends Hn {
+}, O = class extends Jn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Kn(e, t, n) {
+async function Qn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: E(t),
-					info: E(i)
-				}, E(r), a ? E(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: T(t),
+					info: T(i)
+				}, T(r), a ? T(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Zn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: E(r)
-			}, E(t), i ? E(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: T(r)
+			}, T(t), i ? T(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2725,38 +2762,38 @@ async function Kn(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: E(i)
+				info: T(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(E(t), r))
+				secret: new Uint8Array(await a.export(T(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: E(a),
-					enc: E(r)
+					info: T(a),
+					enc: T(r)
 				});
-				return new Uint8Array(await o.export(E(t), i));
+				return new Uint8Array(await o.export(T(t), i));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Zn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? qn(t) : t;
-				return await n.kem.deserializePrivateKey(E(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? $n(t) : t;
+				return await n.kem.deserializePrivateKey(T(r));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Zn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(E(e));
+				return await n.kem.deserializePublicKey(T(e));
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Zn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2772,11 +2809,11 @@ async function Kn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Gn(`${e}`);
+				throw new Zn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(E(e));
+			let t = await n.kem.deriveKeyPair(T(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2793,12 +2830,12 @@ async function Kn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function qn(e) {
+function $n(e) {
 	let t = 66 - e.byteLength;
-	return In(new Uint8Array(t), e);
+	return Hn(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
+var er = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", tr = (e) => e, nr = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2807,64 +2844,64 @@ var Jn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", Yn = (e) => e, Xn = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", Yn(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, Yn(t)));
+		let n = await crypto.subtle.importKey("pkcs8", tr(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, tr(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", Yn(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, Yn(n), Yn(t));
+		let r = await crypto.subtle.importKey("raw", tr(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, tr(n), tr(t));
 	}
-}, Zn = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", Yn(t), "AES-GCM", !1, [e]), o = {
+}, rr = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", tr(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: Yn(n),
-		additionalData: Yn(r)
+		iv: tr(n),
+		additionalData: tr(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, Yn(i)));
-}, Qn = {
-	encrypt: Zn("encrypt"),
-	decrypt: Zn("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, tr(i)));
+}, ir = {
+	encrypt: rr("encrypt"),
+	decrypt: rr("decrypt")
 };
-async function $n() {
-	let e = new Tn({
-		kem: new Mn(),
-		kdf: new Dn(),
-		aead: new Jt()
+async function ar() {
+	let e = new jn({
+		kem: new Rn(),
+		kdf: new Nn(),
+		aead: new en()
 	});
 	return {
-		name: Jn,
-		kdf: Bn(new Dn()),
-		hash: Rn(crypto.subtle, "SHA-256"),
-		hpke: await Kn({
+		name: er,
+		kdf: Kn(new Nn()),
+		hash: Wn(crypto.subtle, "SHA-256"),
+		hpke: await Qn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, Qn, e),
-		signature: Xn,
-		rng: Vn
+		}, ir, e),
+		signature: nr,
+		rng: qn
 	};
 }
 // src/e2ee/chatkeys.ts
-var er = 16, tr = 12, nr = 1024, rr = /* @__PURE__ */ new Uint8Array();
-async function ir(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(tr));
-	return b(r, await Qn.encrypt(e, r, t, n));
+var or = 16, sr = 12, cr = 1024, lr = /* @__PURE__ */ new Uint8Array();
+async function ur(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(sr));
+	return y(r, await ir.encrypt(e, r, t, n));
 }
-var ar = class {
+var dr = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= nr) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= cr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = b(...[...this.keys].flatMap(([e, t]) => [x(e, 4), t])), n = await ir(e, rr, t);
-		return t.fill(0), Le(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ur(e, lr, t);
+		return t.fill(0), Ue(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new Ve(Re(t)), i = await Qn.decrypt(e, r.take(tr), rr, r.take(r.left));
-		for (let e = new Ve(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(er)];
+		let r = new qe(We(t)), i = await ir.decrypt(e, r.take(sr), lr, r.take(r.left));
+		for (let e = new qe(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(or)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2872,29 +2909,32 @@ var ar = class {
 	async seal(e, t, n) {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
-		let i = x(e, 4);
-		return Le(b(i, await ir(r, b(i, y(t)), y(JSON.stringify(n)))));
+		let i = b(e, 4);
+		return Ue(y(i, await ur(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new Ve(Re(t)), r = n.integer(4), i = n.take(tr), a = this.keys.get(r);
+		let n = new qe(We(t)), r = n.integer(4), i = n.take(sr), a = this.keys.get(r);
 		return a ? {
-			fields: Je(await Qn.decrypt(a, i, b(x(r, 4), y(e)), n.take(n.left))),
-			nonce: ze(i)
+			fields: et(await ir.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: Ge(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, or = 3e4, sr = class {
+}, fr = 3e4, pr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
 	constructor(e) {
 		this.self = e;
 	}
-	grant(e) {
-		this.requestedUntil = e + or;
+	get isClaimed() {
+		return this.admitted !== null;
+	}
+	grant(e, t = fr) {
+		this.requestedUntil = e + t;
 	}
 	cancel() {
 		this.requestedUntil = -Infinity;
@@ -2905,7 +2945,7 @@ var ar = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, cr = 3, lr = 10, ur = 3, dr = 30, fr = class {
+}, mr = 3, hr = 10, gr = 3, _r = 30, vr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2915,10 +2955,10 @@ var ar = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= cr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= lr],
-				["swapped", a(ur, (t) => pr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(dr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= mr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= hr],
+				["swapped", a(gr, (t) => yr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(_r, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2926,61 +2966,61 @@ var ar = class {
 		});
 	}
 };
-function pr({ report: { origin: e }, owner: t }) {
+function yr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: mr } = crypto;
-async function hr({ key: e }, t) {
-	return new Uint8Array(await mr.sign(e.algorithm.name === "ECDSA" ? {
+var { subtle: br } = crypto;
+async function xr({ key: e }, t) {
+	return new Uint8Array(await br.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function gr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function Sr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: _r(),
+		jti: Cr(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = Le(await Be(y(r)))), i && (o.nonce = i);
+	r && (o.ath = Ue(await Ke(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => Le(y(JSON.stringify(e)))).join(".");
-	return `${s}.${Le(await hr(e, y(s)))}`;
+	}, o].map((e) => Ue(v(JSON.stringify(e)))).join(".");
+	return `${s}.${Ue(await xr(e, v(s)))}`;
 }
-function _r() {
-	return Le(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function Cr() {
+	return Ue(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: vr } = crypto, yr = ({ room: e, participant: t, signatureKey: n }) => b(y("sotto e2ee 1 leaf"), x(0, 1), Ie(y(e)), Ie(y(t)), Ie(n));
-async function br(e, t, n) {
+var { subtle: wr } = crypto, Tr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
+async function Er(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await xr(r, n), s = Sr(i);
-		if (!o || o.jkt !== Le(await Be(y(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await Dr(r, n), s = Or(i);
+		if (!o || o.jkt !== Ue(await Ke(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await vr.importKey("jwk", s, c, !1, ["verify"]);
-		return await vr.verify(c, l, Re(a), yr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await wr.importKey("jwk", s, c, !1, ["verify"]);
+		return await wr.verify(c, l, We(a), Tr(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function xr(e, t) {
+async function Dr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await vr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await vr.verify("Ed25519", t, Re(i), y(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(Re(r)));
+		let t = await wr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await wr.verify("Ed25519", t, We(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(We(r)));
 	}
 	return null;
 }
-function Sr(e) {
+function Or(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -2993,7 +3033,7 @@ function Sr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
+var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 	service = null;
 	provider;
 	room;
@@ -3004,7 +3044,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = wr;
+	retryMs = Ar;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -3015,16 +3055,16 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: Qe(e.credential).participant
+			participant: it(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = Je(r).identity;
+			let t = et(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
-			a && S(a.leaf.signatureKey, i) && S(a.credential, r) || (a = {
+			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
 				leaf: {
 					room: this.room,
 					participant: e,
@@ -3050,7 +3090,7 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Er);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Mr);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3059,10 +3099,10 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = wr;
+				this.retryMs = Ar;
 			} catch (e) {
 				let { code: t } = a(e);
-				v("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
+				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
 			}
 			this.running = !1, this.changed();
 		}
@@ -3070,18 +3110,18 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Tr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, jr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Cr), i = await br(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await br(t, e, r.keys));
+		let r = await this.issuerSince(n - kr), i = await Er(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Er(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: Xe(i.name),
+			name: nt(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3096,13 +3136,13 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		}
 		return this.issuer;
 	}
-}, Or = 4096, A = class extends Error {
+}, Pr = 4096, k = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, kr = class {
+}, Fr = class {
 	mls;
 	room;
 	self;
@@ -3121,17 +3161,17 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => Ze(this.self, await this.hooks.prove(e)))), Le(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => rt(this.self, await this.hooks.prove(e)))), Ue(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(Ke({
+		let t = e.create ? await this.applicant?.createGroup(Qe({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
-		let n = jr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => Re(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new k("handshake", "the task does not fit the group");
+		let n = Lr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => We(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3147,65 +3187,65 @@ var Cr = 6e4, wr = 2e3, Tr = 6e4, Er = 864e5, Dr = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && Le(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new A("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(Re(t)));
+		if (n && Ue(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new k("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(We(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new A("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(Re(t)));
+		if (this.checkOrder(e), !this.applicant) throw new k("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(We(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new A("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new k("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(Re(t)), r = $e(n);
+			let n = await this.mls.inspect(We(t)), r = at(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get(Qe(e).participant);
-		return n !== void 0 && !S(n, t);
+		let n = this.signatureKeys.get(it(e).participant);
+		return n !== void 0 && !x(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = qe(t.groupId);
-		if (s(r, this.hooks.pin())) throw new A("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new A("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = $e(t.groupId);
+		if (s(r, this.hooks.pin())) throw new k("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new k("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new A("impostor", "a participant has another signature key", Qe(a.credential).name);
+		if (a) throw new k("impostor", "a participant has another signature key", it(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: jr(t)
+			members: Lr(t)
 		};
-		Ar(this.entered, o, r);
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(Qe(e.credential).participant, e.signatureKey);
+		Ir(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new k("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ar(e, { mls: t, members: n }, r) {
+function Ir(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new A("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new k("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new k("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function jr({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, $e(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Or)) throw new A("handshake", "the group is too large");
+function Lr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, at(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new k("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Pr)) throw new k("handshake", "the group is too large");
 	return t;
 }
-function Mr(e, t, n, r) {
+function Rr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3216,30 +3256,30 @@ function Mr(e, t, n, r) {
 			kind: "restarted",
 			name: ""
 		}] : [],
-		...a(e, t).map(({ name: e, connector: t }) => ({
+		...a(e, t).map((e) => ({
 			at: i,
 			kind: "removed",
-			name: e,
-			...t && { connector: !0 }
+			name: e.name,
+			...f(e) && { connector: !0 }
 		})),
-		...a(t, e).map(({ name: e, participant: t, connector: n }) => ({
+		...a(t, e).map((e) => ({
 			at: i,
 			kind: "added",
-			name: e,
-			...!r(t) && { unlisted: !0 },
-			...n && { connector: !0 }
+			name: e.name,
+			...!r(e.participant) && { unlisted: !0 },
+			...f(e) && { connector: !0 }
 		}))
 	];
 }
 // src/wire.ts
-var Nr = "sotto.v1", Pr = {
+var zr = "sotto.v1", Br = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Fr = {
+}, Vr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3249,7 +3289,7 @@ var Nr = "sotto.v1", Pr = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Ir = 4096, Lr = class {
+}, Hr = 4096, Ur = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3276,7 +3316,7 @@ var Nr = "sotto.v1", Pr = {
 		return n && {
 			...e,
 			text: n.text,
-			name: Xe(String(n.name ?? ""))
+			name: nt(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3306,8 +3346,8 @@ var Nr = "sotto.v1", Pr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (y(t).length > Pr.chatBytes) throw new i("too_large");
-		if (Ye(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Br.chatBytes) throw new i("too_large");
+		if (tt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3327,12 +3367,12 @@ var Nr = "sotto.v1", Pr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Ir && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Hr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: Ye(o.slice(0, Pr.chatBytes))
+			text: tt(o.slice(0, Br.chatBytes))
 		});
 	}
-}, Rr = 15e3, zr = class {
+}, Wr = 15e3, Gr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3342,7 +3382,7 @@ var Nr = "sotto.v1", Pr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > Rr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Wr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3360,9 +3400,32 @@ var Nr = "sotto.v1", Pr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Rr : t - n <= Rr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Wr : t - n <= Wr;
 	}
-}, Br = class {
+}, Kr = {
+	admit: 6e4,
+	dial: 18e4
+}, qr = class {
+	self;
+	consents = /* @__PURE__ */ new Map();
+	constructor(e) {
+		this.self = e;
+	}
+	grant(e, t, n) {
+		if (this.consents.has(e)) return;
+		let r = new pr(this.self);
+		r.grant(t, n), this.consents.set(e, r);
+	}
+	cancel(e) {
+		this.consents.get(e)?.isClaimed === !1 && this.consents.delete(e);
+	}
+	noteLeft(e) {
+		for (let t of this.consents.values()) t.noteLeft(e);
+	}
+	admit(e, t) {
+		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
+	}
+}, Jr = class {
 	messages;
 	send;
 	state;
@@ -3391,7 +3454,7 @@ var Nr = "sotto.v1", Pr = {
 		this.inbox = this.inbox.then(async () => {
 			let r = await this.open(e);
 			r && this.state().breakout === n && t(r);
-		}).catch((e) => v("message dropped", String(e)));
+		}).catch((e) => _("message dropped", String(e)));
 	}
 	async seal(e) {
 		let { me: t, people: n, chat: r } = this.state();
@@ -3428,7 +3491,7 @@ var Nr = "sotto.v1", Pr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Vr = 5e3, Hr = 1e3, Ur = class {
+}, Yr = 5e3, Xr = 1e3, Zr = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3447,7 +3510,7 @@ var Nr = "sotto.v1", Pr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Hr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Xr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3456,7 +3519,7 @@ var Nr = "sotto.v1", Pr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Vr);
+		}, Yr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3472,24 +3535,25 @@ var Nr = "sotto.v1", Pr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Wr = 6e4, Gr = 15e3, Kr = 5e3, qr = 1e3, Jr = [
+}, Qr = 6e4, $r = 15e3, ei = 5e3, ti = 1e3, ni = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording"
-], Yr = /* @__PURE__ */ new Uint8Array(), Xr = (e) => e.exportSecret("sotto chat history 1", Yr, 16), Zr = class {
+], ri = /* @__PURE__ */ new Uint8Array(), ii = (e) => e.exportSecret("sotto chat history 1", ri, 16), ai = class {
 	frames;
 	text;
 	consent;
+	telephones;
 	store;
 	hooks;
 	membership;
 	transitions;
 	identities;
-	chatKeys = new ar();
-	rosterWatch = new zr();
-	frameWatch = new fr();
+	chatKeys = new dr();
+	rosterWatch = new Gr();
+	frameWatch = new vr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3498,10 +3562,10 @@ var Nr = "sotto.v1", Pr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new sr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new pr(r), this.telephones = new qr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Ur(this.frames, () => this.publish()), this.identities = new Dr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new kr(e.mls, n, {
+		}), this.transitions = new Zr(this.frames, () => this.publish()), this.identities = new Nr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Fr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3517,23 +3581,28 @@ var Nr = "sotto.v1", Pr = {
 				name: e
 			})
 		});
-		let o = new Lr(this.chatKeys, {
+		let o = new Ur(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Br(o, a.request, () => t.get());
+		this.text = new Jr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), qr), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), ti), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
 	}
 	handle(e) {
 		switch (e.type) {
-			case "left": return this.enqueue(async () => this.consent.noteLeft(e.participant)), e.reason !== "moved" && this.rosterWatch.noteDeparture(e.participant, performance.now()), this.noteRoster();
+			case "call":
+				e.state !== "ringing" && e.state !== "answered" && this.telephones.cancel(e.call);
+				return;
+			case "left": return this.enqueue(async () => {
+				for (let t of [this.consent, this.telephones]) t.noteLeft(e.participant);
+			}), e.reason !== "moved" && this.rosterWatch.noteDeparture(e.participant, performance.now()), this.noteRoster();
 			case "joined":
 			case "updated":
 			case "moved":
@@ -3549,7 +3618,7 @@ var Nr = "sotto.v1", Pr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), Kr);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ei);
 				return;
 		}
 	}
@@ -3560,7 +3629,7 @@ var Nr = "sotto.v1", Pr = {
 			if (!t) throw new i("e2ee_no_key");
 			return {
 				epoch: t.number,
-				key: await t.mls.exportSecret("sotto application 1", y(e), 32)
+				key: await t.mls.exportSecret("sotto application 1", v(e), 32)
 			};
 		});
 		return this.queue = t.catch(() => void 0), t;
@@ -3580,7 +3649,7 @@ var Nr = "sotto.v1", Pr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			v("e2ee failed", String(e)), this.alarm(e instanceof A ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof k ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3590,10 +3659,10 @@ var Nr = "sotto.v1", Pr = {
 		}).then(() => this.publish());
 	}
 	send(e) {
-		e.catch((e) => v("e2ee request refused", a(e).code));
+		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new A("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new k("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3603,7 +3672,7 @@ var Nr = "sotto.v1", Pr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: Qr(e),
+			causes: oi(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3612,7 +3681,7 @@ var Nr = "sotto.v1", Pr = {
 	}
 	mayAdd(e) {
 		let t = performance.now(), n = null;
-		return this.rosterWatch.accountsFor(e, t) ? e.connector && this.pin === "zero-trust" ? n = "downgrade" : e.connector && !this.consent.admit(e, t) && (n = "connector") : n = "hidden", n && this.alarm({
+		return this.rosterWatch.accountsFor(e, t) ? e.connector && this.pin === "zero-trust" ? n = "downgrade" : e.connector && !(d(e) ? this.telephones : this.consent).admit(e, t) && (n = "connector") : n = "hidden", n && this.alarm({
 			kind: n,
 			name: e.name
 		}), !n;
@@ -3623,12 +3692,12 @@ var Nr = "sotto.v1", Pr = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: Le(t),
-			welcome: n ? Le(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await Xr(r)) : ""
+			commit: Ue(t),
+			welcome: n ? Ue(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await ii(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Wr;
+			let n = { ...a }, r = Qr;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3644,19 +3713,19 @@ var Nr = "sotto.v1", Pr = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof k && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", Yr, 16)), n && await this.chatKeys.unwrap(await Xr(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", ri, 16)), n && await this.chatKeys.unwrap(await ii(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", Yr, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", ri, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
-		}), v("e2ee epoch", e);
+		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Mr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Rr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3665,7 +3734,7 @@ var Nr = "sotto.v1", Pr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + Gr;
+		let t = performance.now() + $r;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3707,7 +3776,7 @@ var Nr = "sotto.v1", Pr = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? et(e.mls.authenticator) : "",
+			code: e ? ot(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3715,7 +3784,7 @@ var Nr = "sotto.v1", Pr = {
 		this.hasStarted || t === "starting" || this.closed || (this.hasStarted = !0, this.hooks.started());
 	}
 	alarm(e) {
-		v("e2ee alarm", e.kind), this.update({ alarm: e });
+		_("e2ee alarm", e.kind), this.update({ alarm: e });
 	}
 	update(e) {
 		this.closed || this.store.dispatch({
@@ -3724,49 +3793,49 @@ var Nr = "sotto.v1", Pr = {
 		});
 	}
 };
-function Qr({ fallback: e }) {
+function oi({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: Jr.find((t) => t === e?.kind) ?? "policy",
+		kind: ni.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var $r = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ei = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", $r], { type: "text/javascript;charset=utf-8" });
-function ti(e) {
+var si = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ci = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", si], { type: "text/javascript;charset=utf-8" });
+function li(e) {
 	let t;
 	try {
-		if (t = ei && (self.URL || self.webkitURL).createObjectURL(ei), !t) throw "";
+		if (t = ci && (self.URL || self.webkitURL).createObjectURL(ci), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent($r), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(si), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ni = 1e4, ri = { encodedInsertableStreams: !0 };
-function ii(e) {
-	return new oi(e);
+var ui = 1e4, di = { encodedInsertableStreams: !0 };
+function fi(e) {
+	return new mi(e);
 }
-async function ai() {
+async function pi() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new ti();
+		e = new li();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), ni), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), ui), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var oi = class {
+var mi = class {
 	hooks;
-	worker = new ti();
+	worker = new li();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3825,18 +3894,18 @@ var oi = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && si(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && hi(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function si(e) {
+async function hi(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function j(e, t) {
+function A(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3845,7 +3914,7 @@ function j(e, t) {
 		}
 	};
 }
-function M(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3865,7 +3934,7 @@ function M(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function N(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3874,13 +3943,13 @@ function N(e, t) {
 		}
 	};
 }
-function P(e, t) {
-	return li(e, t, (e, t) => t);
+function N(e, t) {
+	return _i(e, t, (e, t) => t);
 }
-function ci(e, t) {
+function gi(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function li(e, t, n) {
+function _i(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3892,23 +3961,23 @@ function li(e, t, n) {
 		}
 	};
 }
-function ui(e) {
+function vi(e) {
 	return () => [e, 0];
 }
-function di() {
+function yi() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function F(e) {
+function P(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function I(e, t) {
+function F(e, t) {
 	return (n) => e(t(n));
 }
-function L(e, t) {
+function I(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3920,35 +3989,35 @@ function L(e, t) {
 		return [i, a];
 	};
 }
-function fi(e) {
-	return (t) => L(e, (e) => e)(t);
+function bi(e) {
+	return (t) => I(e, (e) => e)(t);
 }
-var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
+var xi = [0, () => {}], Si = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], hi = (e, t) => {
+}], Ci = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, R = (e) => [2, (t, n) => {
+}, L = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], gi = (e, t) => {
+}], wi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, z = (e) => [4, (t, n) => {
+}, R = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], _i = (e, t) => {
+}], z = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, vi = (e) => [8, (t, n) => {
+}, Ti = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], yi = (e, t) => {
+}], Ei = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -3956,12 +4025,12 @@ var pi = [0, () => {}], mi = (e) => [1, (t, n) => {
 		return;
 	}
 }, B = (e) => {
-	let [t, n] = bi(e.length);
+	let [t, n] = Di(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function bi(e) {
+function Di(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -3973,35 +4042,35 @@ function bi(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new O("Length too large to encode (max is 2^30 - 1)");
+	throw new D("Length too large to encode (max is 2^30 - 1)");
 }
-function xi(e, t = 0) {
-	if (t >= e.length) throw new O("Offset beyond buffer");
+function Oi(e, t = 0) {
+	if (t >= e.length) throw new D("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new O("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new D("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new O("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new D("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new O("8-byte length not supported in this implementation");
+	throw new D("8-byte length not supported in this implementation");
 }
 var V = (e, t) => {
-	if (t >= e.length) throw new O("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = xi(e, t), i = r + n;
-	if (t + i > e.length) throw new O("Data length exceeds buffer");
+	if (t >= e.length) throw new D("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Oi(e, t), i = r + n;
+	if (t + i > e.length) throw new D("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
 function H(e) {
@@ -4013,7 +4082,7 @@ function H(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = bi(n);
+		let [i, a] = Di(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -4033,42 +4102,42 @@ function U(e) {
 		return [s, a];
 	};
 }
-function Si(e) {
-	return L([H(L([I(B, Fn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+function ki(e) {
+	return I([H(I([F(B, Vn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Ci(e) {
-	return j(U(M([j(V, Pn), e], (e, t) => [e, t])), (e) => {
+function Ai(e) {
+	return A(U(j([A(V, Bn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function wi(e, t) {
-	return I(H(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+function ji(e, t) {
+	return F(H(I([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Ti(e, t) {
-	return j(U(M([e, t], (e, t) => [e, t])), (e) => {
+function Mi(e, t) {
+	return A(U(j([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ei(e) {
-	return I(H(L([vi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+function Ni(e) {
+	return F(H(I([Ti, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
 }
-function Di(e) {
-	return j(U(M([yi, e], (e, t) => [e, t])), (e) => new Map(e));
+function Pi(e) {
+	return A(U(j([Ei, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Oi(e, t, n) {
-	return n.digest(ki(e, t));
+function Fi(e, t, n) {
+	return n.digest(Ii(e, t));
 }
-function ki(e, t) {
+function Ii(e, t) {
 	let n = new TextEncoder().encode(e);
-	return F(fi([B, B]))([n, t]);
+	return P(bi([B, B]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Ai(e) {
+function Li(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4081,9 +4150,9 @@ function Ai(e) {
 		}];
 	};
 }
-function ji(e) {
+function Ri(e) {
 	return (t, n) => {
-		if (hi(t, n)?.[0] == 1) {
+		if (Ci(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4091,29 +4160,29 @@ function ji(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Mi(e) {
-	return (t) => Object.values(e).includes(t) ? Ni(e)[t] : void 0;
+function zi(e) {
+	return (t) => Object.values(e).includes(t) ? Bi(e)[t] : void 0;
 }
-function Ni(e) {
+function Bi(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Pi(e) {
+function Vi(e) {
 	return (t) => {
-		let n = Mi(e)(t);
+		let n = zi(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Fi(e) {
+function Hi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Ii = {
+var Ui = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4133,13 +4202,13 @@ var Ii = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Li = I(R, Fi(Ii)), Ri = N(gi, Pi(Ii)), zi = {
+}, Wi = F(L, Hi(Ui)), Gi = M(wi, Vi(Ui)), Ki = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Bi = I(R, (e) => zi[e]), Vi = N(gi, Mi(zi));
+}, qi = F(L, (e) => Ki[e]), Ji = M(wi, zi(Ki));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function W(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4148,210 +4217,210 @@ function W(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Hi = (e) => typeof e == "number" ? R(e) : Bi(e), Ui = ci(Vi, gi), Wi = L([Hi, B], (e) => [e.extensionType, e.extensionData]), Gi = M([Ui, V], (e, t) => ({
+var Yi = (e) => typeof e == "number" ? L(e) : qi(e), Xi = gi(Ji, wi), Zi = I([Yi, B], (e) => [e.extensionType, e.extensionData]), Qi = j([Xi, V], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function Ki(e, t) {
+function $i(e, t) {
 	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
 }
-function qi(e, t) {
-	return e.length === t.length && e.every((e, n) => Ki(e, t[n]));
+function ea(e, t) {
+	return e.length === t.length && e.every((e, n) => $i(e, t[n]));
 }
-function Ji(e, t) {
-	return e.filter((e) => !Yi(e.extensionType)).every((e) => t.extensions.includes(Xi(e.extensionType)));
+function ta(e, t) {
+	return e.filter((e) => !na(e.extensionType)).every((e) => t.extensions.includes(ra(e.extensionType)));
 }
-function Yi(e) {
+function na(e) {
 	return typeof e != "number";
 }
-function Xi(e) {
-	return typeof e == "number" ? e : zi[e];
+function ra(e) {
+	return typeof e == "number" ? e : Ki[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function Zi(e, t, n, r) {
-	return r.sign(e, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function ia(e, t, n, r) {
+	return r.sign(e, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function Qi(e, t, n, r, i) {
-	return i.verify(e, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function aa(e, t, n, r, i) {
+	return i.verify(e, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var $i = { mls10: 1 }, ea = I(R, (e) => $i[e]), ta = N(gi, Mi($i)), na = {
+var oa = { mls10: 1 }, sa = F(L, (e) => oa[e]), ca = M(wi, zi(oa)), la = {
 	basic: 1,
 	x509: 2
-}, ra = I(R, Fi(na)), ia = N(gi, Pi(na)), aa = L([
-	H(ea),
-	H(Li),
-	H(R),
-	H(R),
-	H(ra)
+}, ua = F(L, Hi(la)), da = M(wi, Vi(la)), fa = I([
+	H(sa),
+	H(Wi),
+	H(L),
+	H(L),
+	H(ua)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), oa = M([
-	U(ta),
-	U(Ri),
-	U(gi),
-	U(gi),
-	U(ia)
+]), pa = j([
+	U(ca),
+	U(Gi),
+	U(wi),
+	U(wi),
+	U(da)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), sa = L([ra, B], (e) => [e.credentialType, e.identity]), ca = L([ra, H(B)], (e) => [e.credentialType, e.certificates]), la = L([ra, B], (e) => [e.credentialType, e.data]), ua = (e) => {
+})), ma = I([ua, B], (e) => [e.credentialType, e.identity]), ha = I([ua, H(B)], (e) => [e.credentialType, e.certificates]), ga = I([ua, B], (e) => [e.credentialType, e.data]), _a = (e) => {
 	switch (e.credentialType) {
-		case "basic": return sa(e);
-		case "x509": return ca(e);
-		default: return la(e);
+		case "basic": return ma(e);
+		case "x509": return ha(e);
+		default: return ga(e);
 	}
-}, da = j(V, (e) => ({
+}, va = A(V, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), fa = j(U(V), (e) => ({
+})), ya = A(U(V), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), pa = P(ia, (e) => {
+})), ba = N(da, (e) => {
 	switch (e) {
-		case "basic": return da;
-		case "x509": return fa;
+		case "basic": return va;
+		case "x509": return ya;
 	}
-}), ma = {
+}), xa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, ha = I(mi, (e) => ma[e]), ga = N(hi, Mi(ma)), _a = L([vi, vi], (e) => [e.notBefore, e.notAfter]), va = M([yi, yi], (e, t) => ({
+}, Sa = F(Si, (e) => xa[e]), Ca = M(Ci, zi(xa)), wa = I([Ti, Ti], (e) => [e.notBefore, e.notAfter]), Ta = j([Ei, Ei], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), ya = {
+})), Ea = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, ba = L([
+}, Da = I([
 	B,
 	B,
-	ua,
-	aa
+	_a,
+	fa
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), xa = M([
+]), Oa = j([
 	V,
 	V,
-	pa,
-	oa
+	ba,
+	pa
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Sa = L([
-	ha,
-	_a,
-	H(Wi)
+})), ka = I([
+	Sa,
+	wa,
+	H(Zi)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Ca = L([ha, H(Wi)], (e) => [e.leafNodeSource, e.extensions]), wa = L([
-	ha,
+]), Aa = I([Sa, H(Zi)], (e) => [e.leafNodeSource, e.extensions]), ja = I([
+	Sa,
 	B,
-	H(Wi)
+	H(Zi)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ta = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return Sa(e);
-		case "update": return Ca(e);
-		case "commit": return wa(e);
-	}
-}, Ea = M([va, U(Gi)], (e, t) => ({
-	leafNodeSource: "key_package",
-	lifetime: e,
-	extensions: t
-})), Da = j(U(Gi), (e) => ({
-	leafNodeSource: "update",
-	extensions: e
-})), Oa = M([V, U(Gi)], (e, t) => ({
-	leafNodeSource: "commit",
-	parentHash: e,
-	extensions: t
-})), ka = P(ga, (e) => {
-	switch (e) {
-		case "key_package": return Ea;
-		case "update": return Da;
-		case "commit": return Oa;
-	}
-}), Aa = L([
-	Ca,
-	B,
-	z
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), ja = L([
-	wa,
-	B,
-	z
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
 ]), Ma = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Sa(e);
+		case "key_package": return ka(e);
 		case "update": return Aa(e);
 		case "commit": return ja(e);
 	}
-}, Na = M([
-	Da,
+}, Na = j([Ta, U(Qi)], (e, t) => ({
+	leafNodeSource: "key_package",
+	lifetime: e,
+	extensions: t
+})), Pa = A(U(Qi), (e) => ({
+	leafNodeSource: "update",
+	extensions: e
+})), Fa = j([V, U(Qi)], (e, t) => ({
+	leafNodeSource: "commit",
+	parentHash: e,
+	extensions: t
+})), Ia = N(Ca, (e) => {
+	switch (e) {
+		case "key_package": return Na;
+		case "update": return Pa;
+		case "commit": return Fa;
+	}
+}), La = I([
+	Aa,
+	B,
+	R
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Ra = I([
+	ja,
+	B,
+	R
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), za = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return ka(e);
+		case "update": return La(e);
+		case "commit": return Ra(e);
+	}
+}, Ba = j([
+	Pa,
 	V,
-	_i
+	z
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Pa = M([
-	Oa,
+})), Va = j([
+	Fa,
 	V,
-	_i
+	z
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-P(ga, (e) => {
+N(Ca, (e) => {
 	switch (e) {
-		case "key_package": return Ea;
-		case "update": return Na;
-		case "commit": return Pa;
+		case "key_package": return Na;
+		case "update": return Ba;
+		case "commit": return Va;
 	}
 });
-var Fa = L([ba, Ma], (e) => [e, e]), Ia = L([
-	ba,
-	Ta,
+var Ha = I([Da, za], (e) => [e, e]), Ua = I([
+	Da,
+	Ma,
 	B
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), La = M([
-	xa,
-	ka,
+]), Wa = j([
+	Oa,
+	Ia,
 	V
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ra = N(La, (e) => e.leafNodeSource === "key_package" ? e : void 0), za = N(La, (e) => e.leafNodeSource === "commit" ? e : void 0), Ba = N(La, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Va(e, t, n) {
+})), Ga = M(Wa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ka = M(Wa, (e) => e.leafNodeSource === "commit" ? e : void 0), qa = M(Wa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Ja(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4371,66 +4440,66 @@ function Va(e, t, n) {
 		};
 	}
 }
-async function Ha(e, t, n) {
+async function Ya(e, t, n) {
 	return {
 		...e,
-		signature: await Zi(t, "LeafNodeTBS", F(Fa)(e), n)
+		signature: await ia(t, "LeafNodeTBS", P(Ha)(e), n)
 	};
 }
-async function Ua(e, t, n) {
+async function Xa(e, t, n) {
 	return {
 		...e,
-		signature: await Zi(t, "LeafNodeTBS", F(Fa)(e), n)
+		signature: await ia(t, "LeafNodeTBS", P(Ha)(e), n)
 	};
 }
-function Wa(e, t, n, r) {
-	return Qi(e.signaturePublicKey, "LeafNodeTBS", F(Fa)(Va(e, t, n)), e.signature, r);
+function Za(e, t, n, r) {
+	return aa(e.signaturePublicKey, "LeafNodeTBS", P(Ha)(Ja(e, t, n)), e.signature, r);
 }
-function Ga(e, t) {
-	return Qi(e.signaturePublicKey, "LeafNodeTBS", F(Fa)(e), e.signature, t);
+function Qa(e, t) {
+	return aa(e.signaturePublicKey, "LeafNodeTBS", P(Ha)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var Ka = L([
-	ea,
-	Li,
+var $a = I([
+	sa,
+	Wi,
 	B,
-	Ia,
-	H(Wi)
+	Ua,
+	H(Zi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), qa = M([
-	ta,
-	Ri,
+]), eo = j([
+	ca,
+	Gi,
 	V,
-	Ra,
-	U(Gi)
+	Ga,
+	U(Qi)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), Ja = L([Ka, B], (e) => [e, e.signature]), Ya = M([qa, V], (e, t) => ({
+})), to = I([$a, B], (e) => [e, e.signature]), no = j([eo, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function Xa(e, t, n) {
+async function ro(e, t, n) {
 	return {
 		...e,
-		signature: await Zi(t, "KeyPackageTBS", F(Ka)(e), n)
+		signature: await ia(t, "KeyPackageTBS", P($a)(e), n)
 	};
 }
-async function Za(e, t) {
-	return Qi(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(Ka)(e), e.signature, t);
+async function io(e, t) {
+	return aa(e.leafNode.signaturePublicKey, "KeyPackageTBS", P($a)(e), e.signature, t);
 }
-function Qa(e, t) {
-	return Oi("MLS 1.0 KeyPackage Reference", F(Ja)(e), t);
+function ao(e, t) {
+	return Fi("MLS 1.0 KeyPackage Reference", P(to)(e), t);
 }
-async function $a(e, t, n, r, i, a, o) {
+async function oo(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4445,11 +4514,11 @@ async function $a(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await Xa({
+		publicPackage: await ro({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Ua(u, i.signKey, a.signature),
+			leafNode: await Xa(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
@@ -4457,8 +4526,8 @@ async function $a(e, t, n, r, i, a, o) {
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
 function G(e, t, n, r, i) {
-	return i.expand(e, F(fi([
-		R,
+	return i.expand(e, P(bi([
+		L,
 		B,
 		B
 	]))([
@@ -4470,73 +4539,73 @@ function G(e, t, n, r, i) {
 async function K(e, t, n) {
 	return G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function eo(e, t, n, r, i) {
-	return G(e, t, F(z)(n), r, i);
+async function so(e, t, n, r, i) {
+	return G(e, t, P(R)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var to = {
+var co = {
 	external: 1,
 	resumption: 2
-}, no = I(mi, (e) => to[e]), ro = N(hi, Mi(to)), io = {
+}, lo = F(Si, (e) => co[e]), uo = M(Ci, zi(co)), fo = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, ao = I(mi, (e) => io[e]), oo = N(hi, Mi(io)), so = L([no, B], (e) => [e.psktype, e.pskId]), co = L([
-	no,
-	ao,
+}, po = F(Si, (e) => fo[e]), mo = M(Ci, zi(fo)), ho = I([lo, B], (e) => [e.psktype, e.pskId]), go = I([
+	lo,
+	po,
 	B,
-	vi
+	Ti
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), lo = M([
-	oo,
+]), _o = j([
+	mo,
 	V,
-	yi
+	Ei
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), uo = (e) => {
+})), vo = (e) => {
 	switch (e.psktype) {
-		case "external": return so(e);
-		case "resumption": return co(e);
+		case "external": return ho(e);
+		case "resumption": return go(e);
 	}
-}, fo = P(ro, (e) => {
+}, yo = N(uo, (e) => {
 	switch (e) {
-		case "external": return j(V, (t) => ({
+		case "external": return A(V, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return j(lo, (t) => ({
+		case "resumption": return A(_o, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), po = L([uo, B], (e) => [e, e.pskNonce]), mo = M([fo, V], (e, t) => ({
+}), bo = I([vo, B], (e) => [e, e.pskNonce]), xo = j([yo, V], (e, t) => ({
 	...e,
 	pskNonce: t
-})), ho = L([
-	po,
-	R,
-	R
+})), So = I([
+	bo,
+	L,
+	L
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function go(e, t, n, r, i, a) {
+async function Co(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await G(await a.kdf.extract(o, n), "derived psk", F(ho)({
+	return a.kdf.extract(await G(await a.kdf.extract(o, n), "derived psk", P(So)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var _o = {
+var wo = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4544,111 +4613,111 @@ var _o = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, vo = I(R, (e) => _o[e]), yo = N(gi, Mi(_o)), bo = I(Ja, (e) => e.keyPackage), xo = j(Ya, (e) => ({ keyPackage: e })), So = I(Ia, (e) => e.leafNode), Co = j(Ba, (e) => ({ leafNode: e })), wo = I(z, (e) => e.removed), To = j(_i, (e) => ({ removed: e })), Eo = I(po, (e) => e.preSharedKeyId), Do = j(mo, (e) => ({ preSharedKeyId: e })), Oo = L([
+}, To = F(L, (e) => wo[e]), Eo = M(wi, zi(wo)), Do = F(to, (e) => e.keyPackage), Oo = A(no, (e) => ({ keyPackage: e })), ko = F(Ua, (e) => e.leafNode), Ao = A(qa, (e) => ({ leafNode: e })), jo = F(R, (e) => e.removed), Mo = A(z, (e) => ({ removed: e })), No = F(bo, (e) => e.preSharedKeyId), Po = A(xo, (e) => ({ preSharedKeyId: e })), Fo = I([
 	B,
-	ea,
-	Li,
-	H(Wi)
+	sa,
+	Wi,
+	H(Zi)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), ko = M([
+]), Io = j([
 	V,
-	ta,
-	Ri,
-	U(Gi)
+	ca,
+	Gi,
+	U(Qi)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Ao = I(B, (e) => e.kemOutput), jo = j(V, (e) => ({ kemOutput: e })), Mo = I(H(Wi), (e) => e.extensions), No = j(U(Gi), (e) => ({ extensions: e })), Po = L([vo, bo], (e) => [e.proposalType, e.add]), Fo = L([vo, So], (e) => [e.proposalType, e.update]), Io = L([vo, wo], (e) => [e.proposalType, e.remove]), Lo = L([vo, Eo], (e) => [e.proposalType, e.psk]), Ro = L([vo, Oo], (e) => [e.proposalType, e.reinit]), zo = L([vo, Ao], (e) => [e.proposalType, e.externalInit]), Bo = L([vo, Mo], (e) => [e.proposalType, e.groupContextExtensions]), Vo = L([R, B], (e) => [e.proposalType, e.proposalData]), Ho = (e) => {
+})), Lo = F(B, (e) => e.kemOutput), Ro = A(V, (e) => ({ kemOutput: e })), zo = F(H(Zi), (e) => e.extensions), Bo = A(U(Qi), (e) => ({ extensions: e })), Vo = I([To, Do], (e) => [e.proposalType, e.add]), Ho = I([To, ko], (e) => [e.proposalType, e.update]), Uo = I([To, jo], (e) => [e.proposalType, e.remove]), Wo = I([To, No], (e) => [e.proposalType, e.psk]), Go = I([To, Fo], (e) => [e.proposalType, e.reinit]), Ko = I([To, Lo], (e) => [e.proposalType, e.externalInit]), qo = I([To, zo], (e) => [e.proposalType, e.groupContextExtensions]), Jo = I([L, B], (e) => [e.proposalType, e.proposalData]), Yo = (e) => {
 	switch (e.proposalType) {
-		case "add": return Po(e);
-		case "update": return Fo(e);
-		case "remove": return Io(e);
-		case "psk": return Lo(e);
-		case "reinit": return Ro(e);
-		case "external_init": return zo(e);
-		case "group_context_extensions": return Bo(e);
-		default: return Vo(e);
+		case "add": return Vo(e);
+		case "update": return Ho(e);
+		case "remove": return Uo(e);
+		case "psk": return Wo(e);
+		case "reinit": return Go(e);
+		case "external_init": return Ko(e);
+		case "group_context_extensions": return qo(e);
+		default: return Jo(e);
 	}
-}, Uo = j(xo, (e) => ({
+}, Xo = A(Oo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Wo = j(Co, (e) => ({
+})), Zo = A(Ao, (e) => ({
 	proposalType: "update",
 	update: e
-})), Go = j(To, (e) => ({
+})), Qo = A(Mo, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), Ko = j(Do, (e) => ({
+})), $o = A(Po, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), qo = j(ko, (e) => ({
+})), es = A(Io, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), Jo = j(jo, (e) => ({
+})), ts = A(Ro, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), Yo = j(No, (e) => ({
+})), ns = A(Bo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function Xo(e) {
-	return j(V, (t) => ({
+function rs(e) {
+	return A(V, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var Zo = ci(P(yo, (e) => {
+var is = gi(N(Eo, (e) => {
 	switch (e) {
-		case "add": return Uo;
-		case "update": return Wo;
-		case "remove": return Go;
-		case "psk": return Ko;
-		case "reinit": return qo;
-		case "external_init": return Jo;
-		case "group_context_extensions": return Yo;
+		case "add": return Xo;
+		case "update": return Zo;
+		case "remove": return Qo;
+		case "psk": return $o;
+		case "reinit": return es;
+		case "external_init": return ts;
+		case "group_context_extensions": return ns;
 	}
-}), P(gi, (e) => Xo(e))), Qo = {
+}), N(wi, (e) => rs(e))), as = {
 	proposal: 1,
 	reference: 2
-}, $o = I(mi, (e) => Qo[e]), es = N(hi, Mi(Qo)), ts = L([$o, Ho], (e) => [e.proposalOrRefType, e.proposal]), ns = L([$o, B], (e) => [e.proposalOrRefType, e.reference]), rs = (e) => {
+}, os = F(Si, (e) => as[e]), ss = M(Ci, zi(as)), cs = I([os, Yo], (e) => [e.proposalOrRefType, e.proposal]), ls = I([os, B], (e) => [e.proposalOrRefType, e.reference]), us = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return ts(e);
-		case "reference": return ns(e);
+		case "proposal": return cs(e);
+		case "reference": return ls(e);
 	}
-}, is = P(es, (e) => {
+}, ds = N(ss, (e) => {
 	switch (e) {
-		case "proposal": return j(Zo, (t) => ({
+		case "proposal": return A(is, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return j(V, (t) => ({
+		case "reference": return A(V, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function as(e, t, n, r, i) {
-	return i.seal(e, r, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function fs(e, t, n, r, i) {
+	return i.seal(e, r, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function os(e, t, n, r, i, a) {
-	return a.open(e, r, i, F(fi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function ps(e, t, n, r, i, a) {
+	return a.open(e, r, i, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var ss = L([
-	ea,
-	Li,
+var ms = I([
+	sa,
+	Wi,
 	B,
-	vi,
+	Ti,
 	B,
 	B,
-	H(Wi)
+	H(Zi)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4657,14 +4726,14 @@ var ss = L([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), cs = M([
-	ta,
-	Ri,
+]), hs = j([
+	ca,
+	Gi,
 	V,
-	yi,
+	Ei,
 	V,
 	V,
-	U(Gi)
+	U(Qi)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4674,29 +4743,29 @@ var ss = L([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function ls(e, t, n, r) {
+async function gs(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return G(await n.extract(t, i), "epoch", F(ss)(e), n.size, n);
+	return G(await n.extract(t, i), "epoch", P(ms)(e), n.size, n);
 }
-async function us(e, t, n, r) {
-	return G(await r.extract(t, n), "joiner", F(ss)(e), r.size, r);
+async function _s(e, t, n, r) {
+	return G(await r.extract(t, n), "joiner", P(ms)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var ds = {
+var vs = {
 	leaf: 1,
 	parent: 2
-}, fs = I(mi, (e) => ds[e]), ps = N(hi, Mi(ds)), ms = L([
+}, ys = F(Si, (e) => vs[e]), bs = M(Ci, zi(vs)), xs = I([
 	B,
 	B,
-	H(z)
+	H(R)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), hs = M([
+]), Ss = j([
 	V,
 	V,
-	U(_i)
+	U(z)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4709,123 +4778,123 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function gs(e) {
+function Cs(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function _s(e) {
+function ws(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function vs(e) {
+function Ts(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function ys(e) {
+function Es(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function bs(e) {
+function Ds(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function xs(e) {
-	return q((1 << gs(e)) - 1);
+function Os(e) {
+	return q((1 << Cs(e)) - 1);
 }
-function Ss(e) {
-	return xs(bs(e));
+function ks(e) {
+	return Os(Ds(e));
 }
-function Cs(e) {
-	let t = _s(e);
-	if (t === 0) throw new k("leaf node has no children");
+function As(e) {
+	let t = ws(e);
+	if (t === 0) throw new O("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function ws(e) {
-	let t = _s(e);
-	if (t === 0) throw new k("leaf node has no children");
+function js(e) {
+	let t = ws(e);
+	if (t === 0) throw new O("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Ts(e, t) {
-	if (e === Ss(t)) throw new k("root node has no parent");
-	let n = _s(e), r = e >> n + 1 & 1;
+function Ms(e, t) {
+	if (e === ks(t)) throw new O("root node has no parent");
+	let n = ws(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Es(e, t) {
-	let n = Ts(e, t);
-	return e < n ? ws(n) : Cs(n);
+function Ns(e, t) {
+	let n = Ms(e, t);
+	return e < n ? js(n) : As(n);
 }
-function Ds(e, t) {
-	let n = Ss(t);
+function Ps(e, t) {
+	let n = ks(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Ts(e, t), r.push(e);
+	for (; e !== n;) e = Ms(e, t), r.push(e);
 	return r;
 }
-function Os(e, t) {
-	if (e === Ss(t)) return [];
-	let n = Ds(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Es(e, t));
+function Fs(e, t) {
+	if (e === ks(t)) return [];
+	let n = Ps(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Ns(e, t));
 }
-function ks(e, t, n) {
-	return Ds(e, X(n)).includes(t);
+function Is(e, t, n) {
+	return Ps(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var As = (e) => {
+var Ls = (e) => {
 	switch (e.nodeType) {
-		case "parent": return L([fs, ms], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return L([fs, Ia], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return I([ys, xs], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return I([ys, Ua], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, js = P(ps, (e) => {
+}, Rs = N(bs, (e) => {
 	switch (e) {
-		case "parent": return j(hs, (t) => ({
+		case "parent": return A(Ss, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return j(La, (t) => ({
+		case "leaf": return A(Wa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Ms(e) {
+function zs(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Ns(e) {
-	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = Ps(e.length), n = e.slice();
+function Bs(e) {
+	if (e[e.length - 1] === void 0) throw new O("The last node in the ratchet tree must be non-blank.");
+	let t = Vs(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ps(e) {
+function Vs(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Fs(e) {
+function Hs(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Is = I(H(Ai(As)), Fs), Ls = j(U(ji(js)), Ns);
-function Rs(e) {
-	let t = e.findIndex((e, t) => e === void 0 && vs(q(t)));
+var Us = F(H(Li(Ls)), Hs), Ws = A(U(Ri(Rs)), Bs);
+function Gs(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Ts(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function zs(e) {
-	let t = Rs(e);
+function Ks(e) {
+	let t = Gs(e);
 	return t === void 0 ? q(e.length + 1) : t;
 }
-function Bs(e, t) {
+function qs(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -4837,10 +4906,10 @@ function Bs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Vs(e, t) {
-	let n = Rs(e);
-	if (n === void 0) return Bs(e, t);
-	let r = ys(n), i = Ds(n, X(e.length)), a = e.slice();
+function Js(e, t) {
+	let n = Gs(e);
+	if (n === void 0) return qs(e, t);
+	let r = Es(n), i = Ps(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4859,53 +4928,53 @@ function Vs(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Hs(e, t, n) {
-	let r = Y(n), i = Ds(r, X(e.length)), a = e.slice();
+function Ys(e, t, n) {
+	let r = Y(n), i = Ps(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Us(e, t) {
-	let n = Y(t), r = Ds(n, X(e.length)), i = e.slice();
+function Xs(e, t) {
+	let n = Y(t), r = Ps(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Ws(i);
+	return i[n] = void 0, Zs(i);
 }
-function Ws(e) {
-	return Ns(Fs(e));
+function Zs(e) {
+	return Bs(Hs(e));
 }
-function Gs(e, t) {
+function Qs(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (vs(t)) return [];
-		let n = Cs(t), r = ws(t), i = Gs(e, n), a = Gs(e, r);
+		if (Ts(t)) return [];
+		let n = As(t), r = js(t), i = Qs(e, n), a = Qs(e, r);
 		return [...i, ...a];
 	}
-	return vs(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return Ts(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function Ks(e, t) {
-	let n = Y(e), r = ys(q(t.length)), i = Os(n, r);
-	return Ds(n, r).filter((e, n) => Gs(t, i[n]).length !== 0);
+function $s(e, t) {
+	let n = Y(e), r = Es(q(t.length)), i = Fs(n, r);
+	return Ps(n, r).filter((e, n) => Qs(t, i[n]).length !== 0);
 }
-function qs(e, t) {
-	let n = Y(e), r = X(t.length), i = Os(n, r);
-	return Ds(n, r).reduce((e, n, r) => {
-		let a = Gs(t, i[r]);
+function ec(e, t) {
+	let n = Y(e), r = X(t.length), i = Fs(n, r);
+	return Ps(n, r).reduce((e, n, r) => {
+		let a = Qs(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function Js(e, t) {
+function tc(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		vs(e) && r(ys(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Ts(e) && r(Es(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4913,54 +4982,54 @@ function Js(e, t) {
 			}
 		});
 	}
-	return Ws(n);
+	return Zs(n);
 }
-function Ys(e, t, n) {
-	let r = Ss(X(e.length)), i = Y(t);
+function nc(e, t, n) {
+	let r = ks(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Ts(i, X(e.length));
+		i = Ms(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new k("Expected parent node");
+			if (t.nodeType === "leaf") throw new O("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function Xs(e, t) {
-	return Ys(e, ys(t), (e, t) => e)?.[0] ?? Ss(X(e.length));
+function rc(e, t) {
+	return nc(e, Es(t), (e, t) => e)?.[0] ?? ks(X(e.length));
 }
-function Zs(e, t) {
+function ic(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (vs(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return W(F(Ia)(e.leaf), F(Ia)(t));
+		if (Ts(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new O("Found parent node in leaf node position");
+			return W(P(Ua)(e.leaf), P(Ua)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : ys(q(n));
+	return n === -1 ? void 0 : Es(q(n));
 }
-function Qs(e, t) {
+function ac(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new D("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new E("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var $s = L([
-	fs,
-	z,
-	Ai(Ia)
+var oc = I([
+	ys,
+	R,
+	Li(Ua)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), ec = M([_i, ji(La)], (e, t) => ({
+]), sc = j([z, Ri(Wa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), tc = L([
-	fs,
-	Ai(ms),
+})), cc = I([
+	ys,
+	Li(xs),
 	B,
 	B
 ], (e) => [
@@ -4968,8 +5037,8 @@ var $s = L([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), nc = M([
-	ji(hs),
+]), lc = j([
+	Ri(Ss),
 	V,
 	V
 ], (e, t, n) => ({
@@ -4978,40 +5047,40 @@ var $s = L([
 	leftHash: t,
 	rightHash: n
 }));
-P(ps, (e) => {
+N(bs, (e) => {
 	switch (e) {
-		case "leaf": return ec;
-		case "parent": return nc;
+		case "leaf": return sc;
+		case "parent": return lc;
 	}
 });
-async function rc(e, t) {
-	return ic(e, xs(e.length), t);
+async function uc(e, t) {
+	return dc(e, Os(e.length), t);
 }
-async function ic(e, t, n) {
-	if (vs(t)) {
+async function dc(e, t, n) {
+	if (Ts(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		let i = F($s)({
+		if (r?.nodeType === "parent") throw new O("Somehow found parent node in leaf position");
+		let i = P(oc)({
 			nodeType: "leaf",
-			leafIndex: ys(t),
+			leafIndex: Es(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await ic(e, Cs(t), n), a = await ic(e, ws(t), n), o = {
+		if (r?.nodeType === "leaf") throw new O("Somehow found leaf node in parent position");
+		let i = await dc(e, As(t), n), a = await dc(e, js(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(F(tc)(o));
+		return await n.digest(P(cc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var ac = L([
+var fc = I([
 	B,
 	B,
 	B
@@ -5020,25 +5089,25 @@ var ac = L([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function oc(e, t) {
+function pc(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function sc(e, t) {
+async function mc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || oc(n, await cc(e, t));
+	return n.length === 0 || pc(n, await hc(e, t));
 }
-function cc(e, t) {
+function hc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!vs(a) || r === void 0) return n;
-		let o = { ...await n }, s = Ss(X(e.length));
+		if (!Ts(a) || r === void 0) return n;
+		let o = { ...await n }, s = ks(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await uc(e, a, t);
-			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = lc(n);
+			let [r, i] = await _c(e, a, t);
+			if (i === void 0) throw new O("Reached root before completing parent hash coeverage");
+			let s = gc(n);
 			if (s !== void 0 && W(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -5051,41 +5120,41 @@ function cc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function lc(e) {
+function gc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function uc(e, t, n) {
-	let r = Ss(X(e.length));
+async function _c(e, t, n) {
+	let r = ks(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = Xs(e, t), a = e[i];
+	let i = rc(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? ws(i) : Cs(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await ic(Js(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? js(i) : As(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new O("Expected non-blank parent Node");
+	let s = await dc(tc(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(F(ac)(c)), i];
+	return [await n.digest(P(fc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var dc = L([B, B], (e) => [e.kemOutput, e.ciphertext]), fc = M([V, V], (e, t) => ({
+var vc = I([B, B], (e) => [e.kemOutput, e.ciphertext]), yc = j([V, V], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), pc = L([B, H(dc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), mc = M([V, U(fc)], (e, t) => ({
+})), bc = I([B, H(vc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), xc = j([V, U(yc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), hc = L([Ia, H(pc)], (e) => [e.leafNode, e.nodes]), gc = M([za, U(mc)], (e, t) => ({
+})), Sc = I([Ua, H(bc)], (e) => [e.leafNode, e.nodes]), Cc = j([Ka, U(xc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function _c(e, t, n, r, i, a = []) {
+async function wc(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = qs(t, e), d = e.slice();
-	xc(d, t);
-	let [f, p] = await bc(u, s, t, d, i, new Set(a)), m = await yc(u, p, i), h = await uc(m, Y(t), i.hash), g = await Ha({
+	if (o === void 0 || o.nodeType === "parent") throw new O("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ec(t, e), d = e.slice();
+	Oc(d, t);
+	let [f, p] = await Dc(u, s, t, d, i, new Set(a)), m = await Ec(u, p, i), h = await _c(m, Y(t), i.hash), g = await Ya({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5100,26 +5169,26 @@ async function _c(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let _ = await rc(m, i.hash), ee = {
+	let ee = await uc(m, i.hash), te = {
 		...n,
-		treeHash: _,
+		treeHash: ee,
 		epoch: n.epoch + 1n
-	}, te = f.slice(0, f.length - 1).reverse();
+	}, ne = f.slice(0, f.length - 1).reverse();
 	return [
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(te.map(vc(e, m, ee, i)))
+			nodes: await Promise.all(ne.map(Tc(e, m, te, i)))
 		},
-		te,
+		ne,
 		l.privateKey
 	];
 }
-function vc(e, t, n, r) {
+function Tc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Ms(t[i.nodeIndex]),
+		hpkePublicKey: zs(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await as(await r.hpke.importPublicKey(Ms(e[t])), "UpdatePathNode", F(ss)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await fs(await r.hpke.importPublicKey(zs(e[t])), "UpdatePathNode", P(ms)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5127,10 +5196,10 @@ function vc(e, t, n, r) {
 		}))
 	});
 }
-async function yc(e, t, n) {
+async function Ec(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await uc(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await _c(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new O("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5141,7 +5210,7 @@ async function yc(e, t, n) {
 	}
 	return t;
 }
-async function bc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5162,27 +5231,27 @@ async function bc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function xc(e, t) {
-	for (let n of Ds(Y(t), X(e.length))) e[n] = void 0;
+function Oc(e, t) {
+	for (let n of Ps(Y(t), X(e.length))) e[n] = void 0;
 }
-async function Sc(e, t, n, r, i = !1) {
+async function kc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
-		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new D("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new O("Leaf node not defined or is parent");
+		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new E("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new D("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new E("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = Ks(t, e).reverse();
-	xc(a, t);
+	let o = $s(t, e).reverse();
+	Oc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new D("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new E("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await uc(a, t, r);
+		let n = await _c(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5192,69 +5261,69 @@ async function Sc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!W((await uc(a, Y(t), r))[0], n.leafNode.parentHash)) throw new D("Parent hash did not match the UpdatePath");
+	if (!W((await _c(a, Y(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Cc(e, t, n) {
-	let r = qs(n, e);
-	for (let { nodeIndex: n } of r) if (ks(Y(t), n, e.length)) return n;
-	throw new D("Could not find common ancestor");
+function Ac(e, t, n) {
+	let r = ec(n, e);
+	for (let { nodeIndex: n } of r) if (Is(Y(t), n, e.length)) return n;
+	throw new E("Could not find common ancestor");
 }
-function wc(e, t, n, r) {
-	let i = qs(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (ks(Y(t), a, e.length)) return {
+function jc(e, t, n, r) {
+	let i = ec(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Is(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new D("Could not find common ancestor");
+	throw new E("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Tc = L([H(rs), Ai(hc)], (e) => [e.proposals, e.path]), Ec = M([U(is), ji(gc)], (e, t) => ({
+var Mc = I([H(us), Li(Sc)], (e) => [e.proposals, e.path]), Nc = j([U(ds), Ri(Cc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Dc = {
+})), Pc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Oc = I(mi, (e) => Dc[e]), kc = N(hi, Mi(Dc)), Ac = {
+}, Fc = F(Si, (e) => Pc[e]), Ic = M(Ci, zi(Pc)), Lc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, jc = (e) => I(R, (e) => Ac[e])(e), Mc = N(gi, Mi(Ac)), Nc = {
+}, Rc = (e) => F(L, (e) => Lc[e])(e), zc = M(wi, zi(Lc)), Bc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Pc = I(mi, (e) => Nc[e]), Fc = N(hi, Mi(Nc)), Ic = (e) => {
+}, Vc = F(Si, (e) => Bc[e]), Hc = M(Ci, zi(Bc)), Uc = (e) => {
 	switch (e.senderType) {
-		case "member": return L([Pc, z], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return L([Pc, z], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return I([Vc, R], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return I([Vc, R], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Pc(e.senderType);
+		case "new_member_commit": return Vc(e.senderType);
 	}
-}, Lc = P(Fc, (e) => {
+}, Wc = N(Hc, (e) => {
 	switch (e) {
-		case "member": return j(_i, (t) => ({
+		case "member": return A(z, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return j(_i, (t) => ({
+		case "external": return A(z, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return A(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Rc(e) {
+function Gc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var zc = L([
-	z,
-	z,
+var Kc = I([
+	R,
+	R,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -5262,50 +5331,50 @@ var zc = L([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Bc = L([
+]), qc = I([
 	B,
-	vi,
-	Oc
+	Ti,
+	Fc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Vc(e, t) {
+function Jc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Hc(e, t, n) {
-	let r = Vc(e, n), i = e.hpke.keyLength;
+async function Yc(e, t, n) {
+	let r = Jc(e, n), i = e.hpke.keyLength;
 	return await G(t, "key", r, i, e.kdf);
 }
-async function Uc(e, t, n) {
-	let r = Vc(e, n), i = e.hpke.nonceLength;
+async function Xc(e, t, n) {
+	let r = Jc(e, n), i = e.hpke.nonceLength;
 	return await G(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Wc = L([Oc, B], (e) => [e.contentType, e.applicationData]), Gc = L([Oc, Ho], (e) => [e.contentType, e.proposal]), Kc = L([Oc, Tc], (e) => [e.contentType, e.commit]), qc = (e) => {
+var Zc = I([Fc, B], (e) => [e.contentType, e.applicationData]), Qc = I([Fc, Yo], (e) => [e.contentType, e.proposal]), $c = I([Fc, Mc], (e) => [e.contentType, e.commit]), el = (e) => {
 	switch (e.contentType) {
-		case "application": return Wc(e);
-		case "proposal": return Gc(e);
-		case "commit": return Kc(e);
+		case "application": return Zc(e);
+		case "proposal": return Qc(e);
+		case "commit": return $c(e);
 	}
-}, Jc = j(V, (e) => ({
+}, tl = A(V, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), Yc = j(Zo, (e) => ({
+})), nl = A(is, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), Xc = j(Ec, (e) => ({
+})), rl = A(Nc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), Zc = P(kc, (e) => {
+})), il = N(Ic, (e) => {
 	switch (e) {
-		case "application": return Jc;
-		case "proposal": return Yc;
-		case "commit": return Xc;
+		case "application": return tl;
+		case "proposal": return nl;
+		case "commit": return rl;
 	}
 });
-function Qc(e, t, n) {
+function al(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5314,40 +5383,40 @@ function Qc(e, t, n) {
 		context: n
 	};
 }
-var $c = L([
+var ol = I([
 	B,
-	vi,
-	Ic,
+	Ti,
+	Uc,
 	B,
-	qc
+	el
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), el = M([
+]), sl = j([
 	V,
-	yi,
-	Lc,
+	Ei,
+	Wc,
 	V,
-	Zc
+	il
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), tl = L([
-	ea,
-	jc,
-	$c,
+})), cl = I([
+	sa,
+	Rc,
+	ol,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return ss(e.context);
+			case "new_member_commit": return ms(e.context);
 			case "external":
-			case "new_member_proposal": return pi;
+			case "new_member_proposal": return xi;
 		}
 	}
 ], (e) => [
@@ -5355,42 +5424,42 @@ var $c = L([
 	e.wireformat,
 	e.content,
 	e
-]), nl = (e) => {
+]), ll = (e) => {
 	switch (e.contentType) {
-		case "commit": return rl(e);
+		case "commit": return ul(e);
 		case "application":
-		case "proposal": return pi;
+		case "proposal": return xi;
 	}
-}, rl = I(B, (e) => e.confirmationTag), il = L([B, nl], (e) => [e.signature, e]), al = j(V, (e) => ({
+}, ul = F(B, (e) => e.confirmationTag), dl = I([B, ll], (e) => [e.signature, e]), fl = A(V, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function ol(e) {
+function pl(e) {
 	switch (e) {
-		case "commit": return M([V, al], (e, t) => ({
+		case "commit": return j([V, fl], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return j(V, (t) => ({
+		case "proposal": return A(V, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function sl(e, t, n, r, i, a) {
-	return Qi(e, "FramedContentTBS", F(tl)(Qc(n, t, i)), r.signature, a);
+async function ml(e, t, n, r, i, a) {
+	return aa(e, "FramedContentTBS", P(cl)(al(n, t, i)), r.signature, a);
 }
-function cl(e, t, n) {
-	return Zi(e, "FramedContentTBS", F(tl)(t), n);
+function hl(e, t, n) {
+	return ia(e, "FramedContentTBS", P(cl)(t), n);
 }
-function ll(e, t, n) {
+function gl(e, t, n) {
 	return n.mac(e, t);
 }
-function ul(e, t, n, r) {
+function _l(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function dl(e, t, n, r, i, a, o) {
+async function vl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5404,94 +5473,94 @@ async function dl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await cl(a, s, o);
+	}, c = await hl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var fl = L([
-	jc,
-	$c,
-	il
+var yl = I([
+	Rc,
+	ol,
+	dl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-P(el, (e) => j(ol(e.contentType), (t) => ({
+N(sl, (e) => A(pl(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var pl = L([tl, il], (e) => [e.contentTbs, e.auth]);
-function ml(e, t, n) {
-	return n.mac(e, F(pl)(t));
+var bl = I([cl, dl], (e) => [e.contentTbs, e.auth]);
+function xl(e, t, n) {
+	return n.mac(e, P(bl)(t));
 }
-function hl(e, t, n, r) {
-	return r.verifyMac(e, n, F(pl)(t));
+function Sl(e, t, n, r) {
+	return r.verifyMac(e, n, P(bl)(t));
 }
-function gl(e, t) {
-	return Oi("MLS 1.0 Proposal Reference", F(fl)(e), t);
+function Cl(e, t) {
+	return Fi("MLS 1.0 Proposal Reference", P(yl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var _l = L([
-	ss,
-	H(Wi),
+var wl = I([
+	ms,
+	H(Zi),
 	B,
-	z
+	R
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), vl = M([
-	cs,
-	U(Gi),
+]), Tl = j([
+	hs,
+	U(Qi),
 	V,
-	_i
+	z
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), yl = L([_l, B], (e) => [e, e.signature]), bl = M([vl, V], (e, t) => ({
+})), El = I([wl, B], (e) => [e, e.signature]), Dl = j([Tl, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-function xl(e) {
+function Ol(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Ls(t.extensionData, 0);
-		if (e === void 0) throw new O("Could not decode RatchetTree");
+		let e = Ws(t.extensionData, 0);
+		if (e === void 0) throw new D("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Sl(e, t, n) {
-	let r = await Zi(t, "GroupInfoTBS", F(_l)(e), n);
+async function kl(e, t, n) {
+	let r = await ia(t, "GroupInfoTBS", P(wl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Cl(e, t, n) {
-	return Qi(t, "GroupInfoTBS", F(_l)(e), e.signature, n);
+function Al(e, t, n) {
+	return aa(t, "GroupInfoTBS", P(wl)(e), e.signature, n);
 }
-async function wl(e, t, n, r) {
-	let i = await K(await ls(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function jl(e, t, n, r) {
+	let i = await K(await gs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Tl(e, t, n) {
+async function Ml(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function El(e, t, n, r, i) {
+async function Nl(e, t, n, r, i) {
 	return G(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Dl(e, t, n, r) {
-	let i = await ls(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Ol(i, r), a];
+async function Pl(e, t, n, r) {
+	let i = await gs(n, e, r, t), a = await K(i, "encryption", r);
+	return [await Fl(i, r), a];
 }
-async function Ol(e, t) {
+async function Fl(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -5503,8 +5572,8 @@ async function Ol(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function kl(e, t, n, r, i) {
-	let a = await us(n, e, t, i), o = await Tl(a, r, i), [s, c] = await Dl(a, r, n, i);
+async function Il(e, t, n, r, i) {
+	let a = await _s(n, e, t, i), o = await Ml(a, r, i), [s, c] = await Pl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5513,27 +5582,27 @@ async function kl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Al = L([
+var Ll = I([
 	B,
-	z,
-	wi(z, B)
+	R,
+	ji(R, B)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), jl = M([
+]), Rl = j([
 	V,
-	_i,
-	Ti(_i, V)
+	z,
+	Mi(z, V)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Ml = L([Al, Al], (e) => [e.handshake, e.application]), Nl = M([jl, jl], (e, t) => ({
+})), zl = I([Ll, Ll], (e) => [e.handshake, e.application]), Bl = j([Rl, Rl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Pl = H(Ml), Fl = U(Nl);
-function Il(e) {
+})), Vl = H(zl), Hl = U(Bl);
+function Ul(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5542,54 +5611,54 @@ function Il(e) {
 	}
 	return t;
 }
-function Ll(e, t, n) {
-	let r = Array(bs(e)), i = Ss(e);
-	return r[i] = t, zl(r, i, n);
+function Wl(e, t, n) {
+	let r = Array(Ds(e)), i = ks(e);
+	return r[i] = t, Kl(r, i, n);
 }
-async function Rl(e, t, n) {
-	let r = await Ll(e, t, n);
+async function Gl(e, t, n) {
+	let r = await Wl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await Jl(e, "application", n);
+		let t = await tu(e, "application", n);
 		return {
-			handshake: await Jl(e, "handshake", n),
+			handshake: await tu(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function zl(e, t, n) {
-	if (vs(t)) return e;
-	let r = Cs(t), i = ws(t), a = e[t];
-	if (a === void 0) throw new k("Bad node index for secret tree");
+async function Kl(e, t, n) {
+	if (Ts(t)) return e;
+	let r = As(t), i = js(t), a = e[t];
+	if (a === void 0) throw new O("Bad node index for secret tree");
 	let o = await G(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await G(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, zl(await zl(e, r, n), i, n);
+	return e[r] = o, e[i] = s, Kl(await Kl(e, r, n), i, n);
 }
-async function Bl(e, t, n) {
-	return await eo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function ql(e, t, n) {
+	return await so(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Vl(e, t, n) {
-	return await eo(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Jl(e, t, n) {
+	return await so(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Hl(e, t, n, r) {
-	let i = await Bl(e, t, r);
+async function Yl(e, t, n, r) {
+	let i = await ql(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new D("Reuse guard or nonce incorrect length");
+	else throw new E("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Ul(e, t, n, r) {
+async function Xl(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new k("Bad node index for secret tree");
-	return Wl(i, t, ql(i, n), r.rng.randomBytes(4), e, n, [], r);
+	if (i === void 0) throw new O("Bad node index for secret tree");
+	return Zl(i, t, eu(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Wl(e, t, n, r, i, a, o, s) {
-	let c = await eo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function Zl(e, t, n, r, i, a, o, s) {
+	let c = await so(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Gl(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await Ql(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Gl(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await Kl(n, r, i, c), f = o === "application" ? {
+async function Ql(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await $l(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5609,21 +5678,21 @@ async function Gl(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function Kl(e, t, n, r) {
-	let i = await Vl(e, t, r);
+async function $l(e, t, n, r) {
+	let i = await Jl(e, t, r);
 	return {
-		nonce: await Hl(e, t, n, r),
+		nonce: await Yl(e, t, n, r),
 		key: i
 	};
 }
-function ql(e, t) {
+function eu(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function Jl(e, t, n) {
+async function tu(e, t, n) {
 	return {
 		secret: await G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
@@ -5631,104 +5700,104 @@ async function Jl(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var Yl = L([
-	jc,
-	$c,
+var nu = I([
+	Rc,
+	ol,
 	B
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function Xl(e, t, n) {
-	let [r, i] = Yl(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function ru(e, t, n) {
+	let [r, i] = nu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function Zl(e, t, n) {
+function iu(e, t, n) {
 	let [r, i] = B(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var Ql = L([
+var au = I([
 	B,
-	Ai(B),
-	H(po)
+	Li(B),
+	H(bo)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), $l = M([
+]), ou = j([
 	V,
-	ji(V),
-	U(mo)
+	Ri(V),
+	U(xo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), eu = L([B, dc], (e) => [e.newMember, e.encryptedGroupSecrets]), tu = M([V, fc], (e, t) => ({
+})), su = I([B, vc], (e) => [e.newMember, e.encryptedGroupSecrets]), cu = j([V, yc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), nu = L([
-	Li,
-	H(eu),
+})), lu = I([
+	Wi,
+	H(su),
 	B
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), ru = M([
-	Ri,
-	U(tu),
+]), uu = j([
+	Gi,
+	U(cu),
 	V
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function iu(e, t) {
+function du(e, t) {
 	return G(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function au(e, t) {
+function fu(e, t) {
 	return G(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function ou(e, t, n) {
-	let r = await au(t, n), i = await iu(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, F(yl)(e));
+async function pu(e, t, n) {
+	let r = await fu(t, n), i = await du(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, P(El)(e));
 }
-async function su(e, t, n, r) {
-	let i = await Tl(t, n, r.kdf), a = await au(i, r), o = await iu(i, r);
-	return bl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function mu(e, t, n, r) {
+	let i = await Ml(t, n, r.kdf), a = await fu(i, r), o = await du(i, r);
+	return Dl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function cu(e, t, n, r) {
-	return as(e, "Welcome", t, F(Ql)(n), r);
+function hu(e, t, n, r) {
+	return fs(e, "Welcome", t, P(au)(n), r);
 }
-async function lu(e, t, n, r) {
+async function gu(e, t, n, r) {
 	let i = n.secrets.find((e) => W(e.newMember, t));
-	if (i === void 0) throw new D("No matching secret found");
-	return $l(await os(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	if (i === void 0) throw new E("No matching secret found");
+	return ou(await ps(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function uu(e) {
+function _u(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function du(e, t, n, r) {
-	let i = Ss(X(e.length)), a = (await fu(e, t, n, r))[i];
-	if (a === void 0) throw new k("Could not find secret for root");
+async function vu(e, t, n, r) {
+	let i = ks(X(e.length)), a = (await yu(e, t, n, r))[i];
+	if (a === void 0) throw new O("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function fu(e, t, n, r) {
-	let i = Ss(X(e.length)), a = t, o = { [t]: n };
+async function yu(e, t, n, r) {
+	let i = ks(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = Xs(e, a);
+		let t = rc(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-wi(z, B), Ti(_i, V);
-function pu(e, t) {
+ji(R, B), Mi(z, V);
+function bu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5737,7 +5806,7 @@ function pu(e, t) {
 		}
 	};
 }
-function mu(e, t) {
+function xu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5746,7 +5815,7 @@ function mu(e, t) {
 		}
 	};
 }
-async function hu(e, t, n) {
+async function Su(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5757,13 +5826,13 @@ async function hu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var gu = L([Ho, Ai(z)], (e) => [e.proposal, e.senderLeafIndex]), _u = M([Zo, ji(_i)], (e, t) => ({
+var Cu = I([Yo, Li(R)], (e) => [e.proposal, e.senderLeafIndex]), wu = j([is, Ri(z)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Si(gu), Ci(_u);
-function vu(e, t, n, r) {
-	let i = Pn(e);
+ki(Cu), Ai(wu);
+function Tu(e, t, n, r) {
+	let i = Bn(e);
 	return {
 		...t,
 		[i]: {
@@ -5773,90 +5842,90 @@ function vu(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var yu = { findPsk(e) {} };
-async function bu(e, t, n, r) {
+var Eu = { findPsk(e) {} };
+async function Du(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new D("Could not find pskId referenced in proposal");
-		return [await go(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new E("Could not find pskId referenced in proposal");
+		return [await Co(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function xu(e, t, n) {
+function Ou(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Su = M([
-	U(gi),
-	U(gi),
-	U(ia)
+var ku = j([
+	U(wi),
+	U(wi),
+	U(da)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Cu = { async validateCredential(e, t) {
+})), Au = { async validateCredential(e, t) {
 	return !0;
-} }, wu = {
+} }, ju = {
 	compareKeyPackages(e, t) {
 		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Tu = {
+}, Mu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Eu = {
+}, Nu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Du = {
+}, Pu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Ou(e, t) {
+function Fu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var ku = {
-	keyRetentionConfig: Tu,
-	lifetimeConfig: Eu,
-	keyPackageEqualityConfig: wu,
-	paddingConfig: Du,
-	authService: Cu
-}, Au = M([V, pa], (e, t) => ({
+var Iu = {
+	keyRetentionConfig: Mu,
+	lifetimeConfig: Nu,
+	keyPackageEqualityConfig: ju,
+	paddingConfig: Pu,
+	authService: Au
+}, Lu = j([V, ba], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-P(j(V, (e) => new TextDecoder().decode(e)), (e) => {
+N(A(V, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return ui({ kind: "active" });
-		case "suspendedPendingReinit": return j(ko, (e) => ({
+		case "active": return vi({ kind: "active" });
+		case "suspendedPendingReinit": return A(Io, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return ui({ kind: "removedFromGroup" });
-		default: return di();
+		case "removedFromGroup": return vi({ kind: "removedFromGroup" });
+		default: return yi();
 	}
 });
-var ju = L([
+var Ru = I([
 	B,
-	Pl,
-	Is,
+	Vl,
+	Us,
 	B,
-	ss
+	ms
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Mu = M([
+]), zu = j([
 	V,
-	Fl,
-	Ls,
+	Hl,
+	Ws,
 	V,
-	cs
+	hs
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5864,12 +5933,12 @@ var ju = L([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ei(ju), Di(Mu), Ei(ju);
-function Nu(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Un("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Un("Cannot send messages after being removed from group");
+Ni(Ru), Pi(zu), Ni(Ru);
+function Bu(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Yn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Yn("Cannot send messages after being removed from group");
 }
-var Pu = {
+var Vu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5878,149 +5947,149 @@ var Pu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Fu(e) {
+function Hu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Iu(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new D("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new D("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new D("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new D("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== ys(q(i)))))) return new D("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => Ji(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new D("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => W(F(po)(t.proposal.psk.preSharedKeyId), F(po)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new D("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new D("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Fu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function Uu(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new E("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new E("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new E("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new E("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Es(q(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => ta(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => W(P(bo)(t.proposal.psk.preSharedKeyId), P(bo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new E("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Hu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Su(s.extensionData, 0);
-		if (t === void 0) return new O("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Ru(t[0], e.leaf.capabilities))) return new D("Not all members support required capabilities");
-		if (!e.add.every((e) => Ru(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new D("Commit contains add proposals of member without required capabilities");
+		let t = ku(s.extensionData, 0);
+		if (t === void 0) return new D("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Gu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
+		if (!e.add.every((e) => Gu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
 	}
-	return await Lu(o, i);
+	return await Wu(o, i);
 }
-async function Lu(e, t) {
+async function Wu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Au(e.extensionData, 0);
-		if (n === void 0) return new O("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new D("Could not validate external credential");
+		let n = Lu(e.extensionData, 0);
+		if (n === void 0) return new D("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new E("Could not validate external credential");
 	}
 }
-function Ru(e, t) {
+function Gu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function zu(e, t, n, r, i, a) {
+async function Ku(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!vs(u)) return new D("Received Ratchet Tree is not structurally sound");
-			let e = Pn(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new D("hpke keys not unique");
+			if (!Ts(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let e = Bn(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new E("hpke keys not unique");
 			o.add(e);
-			let i = Pn(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new D("signature keys not unique");
+			let i = Bn(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new E("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Uu(l.leaf, t, !1, n, r, a.signature) : await Bu(l.leaf, ys(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await Xu(l.leaf, t, !1, n, r, a.signature) : await qu(l.leaf, Es(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (vs(u)) return new D("Received Ratchet Tree is not structurally sound");
-			let t = Pn(l.parent.hpkePublicKey);
-			if (o.has(t)) return new D("hpke keys not unique");
+			if (Ts(u)) return new E("Received Ratchet Tree is not structurally sound");
+			let t = Bn(l.parent.hpkePublicKey);
+			if (o.has(t)) return new E("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Ds(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new D("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = Ps(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new E("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new k("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new D("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new O("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new E("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new D("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new E("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await sc(e, a.hash)) return new Wn("Unable to verify parent hash");
-	if (!W(i, await rc(e, a.hash))) return new D("Unable to verify tree hash");
+	if (!await mc(e, a.hash)) return new Xn("Unable to verify parent hash");
+	if (!W(i, await uc(e, a.hash))) return new E("Unable to verify tree hash");
 }
-async function Bu(e, t, n, r, i) {
-	if (!await Wa(e, n.groupId, t, i)) return new Wn("Could not verify leaf node signature");
-	let a = await Hu(e, n, r);
+async function qu(e, t, n, r, i) {
+	if (!await Za(e, n.groupId, t, i)) return new Xn("Could not verify leaf node signature");
+	let a = await Yu(e, n, r);
 	if (a !== void 0) return a;
 }
-function Vu(e) {
+function Ju(e) {
 	if (e !== void 0) throw e;
 }
-async function Hu(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new D("Could not validate credential");
+async function Yu(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new E("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Su(r.extensionData, 0);
-		if (t === void 0) return new O("Could not decode required_capabilities");
-		if (!Ru(t[0], e.capabilities)) return new D("LeafNode does not support required capabilities");
+		let t = ku(r.extensionData, 0);
+		if (t === void 0) return new D("Could not decode required_capabilities");
+		if (!Gu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
 	}
-	if (!Ji(e.extensions, e.capabilities)) return new D("LeafNode contains extension not listed in capabilities");
+	if (!ta(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
 }
-async function Uu(e, t, n, r, i, a) {
-	if (!await Ga(e, a)) return new Wn("Could not verify leaf node signature");
+async function Xu(e, t, n, r, i, a) {
+	if (!await Qa(e, a)) return new Xn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new D("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new E("Current time not within Lifetime");
 	}
-	let o = await Hu(e, t, i);
+	let o = await Yu(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Wu(e, t, n) {
+async function Zu(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new D("LeafNode has credential that is not supported by member of the group");
-		let e = Pn(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new D("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new E("LeafNode has credential that is not supported by member of the group");
+		let e = Bn(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
-		let s = Pn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== ys(q(a))) return new D("signature keys not unique");
+		let s = Bn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== Es(q(a))) return new E("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Pn(o.parent.hpkePublicKey);
-		if (r.has(e)) return new D("hpke keys not unique");
+		let e = Bn(o.parent.hpkePublicKey);
+		if (r.has(e)) return new E("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Gu(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new D("Invalid CipherSuite");
-	if (e.version !== t.version) return new D("Invalid mls version");
-	let s = await Wu(n, e.leafNode);
+async function Qu(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new E("Invalid CipherSuite");
+	if (e.version !== t.version) return new E("Invalid mls version");
+	let s = await Zu(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Uu(e.leafNode, t, r, i, a, o);
+	let c = await Xu(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await Za(e, o)) return new Wn("Invalid keypackage signature");
-	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new D("Cannot have identicial init and encryption keys");
+	if (!await io(e, o)) return new Xn("Invalid keypackage signature");
+	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new E("Cannot have identicial init and encryption keys");
 }
-function Ku(e, t, n) {
-	if (e.length !== 1) return new D("Reinit proposal needs to be commited by itself");
-	if ($i[t.version] < $i[n.version]) return new D("A ReInit proposal cannot use a version less than the version for the current group");
+function $u(e, t, n) {
+	if (e.length !== 1) return new E("Reinit proposal needs to be commited by itself");
+	if (oa[t.version] < oa[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function qu(e) {
-	if (e.external_init.length > 1) return new D("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new D("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new D("Invalid proposals");
+function ed(e) {
+	if (e.external_init.length > 1) return new E("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new E("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new E("Invalid proposals");
 }
-function Ju(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new D("Tried to remove empty leaf node");
+function td(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new E("Tried to remove empty leaf node");
 }
-async function Yu(e, t, n, r, i, a) {
+async function nd(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Pn(r.reference)];
-		if (i === void 0) throw new D("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[Bn(r.reference)];
+		if (i === void 0) throw new E("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -6029,10 +6098,10 @@ async function Yu(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Pu), c = new Uint8Array(a.kdf.size);
+	}, Vu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Vu(qu(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Us(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await bu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Ju(ed(s));
+		let t = s.remove.reduce((e, { proposal: t }) => Xs(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6040,8 +6109,8 @@ async function Yu(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await td(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: ys(zs(t))
+				externalInitSecret: await cd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: Es(Ks(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6050,7 +6119,7 @@ async function Yu(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Vu(Ku(o, t, e.groupContext)), {
+			return Ju($u(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6063,8 +6132,8 @@ async function Yu(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Vu(await Iu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Fu(s.group_context_extensions), [l, u] = await nd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await bu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Ju(await Uu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Hu(s.group_context_extensions), [l, u] = await ld(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6080,14 +6149,14 @@ async function Yu(e, t, n, r, i, a) {
 		};
 	}
 }
-function Xu(e, t) {
+function rd(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Pn(n.pskId)];
+		if (n.psktype === "external") return t[Bn(n.pskId)];
 		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function Zu(e, t, n, r, i, a, o) {
-	let s = await Xl(await Zl(e.confirmedTranscriptHash, a, o), {
+async function id(e, t, n, r, i, a, o) {
+	let s = await ru(await iu(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6099,61 +6168,61 @@ async function Zu(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function Qu(e, t, n, r, i, a, o, s = ku) {
-	return (await $u(e, t, n, r, i, a, o, s))[0];
+async function ad(e, t, n, r, i, a, o, s = Iu) {
+	return (await od(e, t, n, r, i, a, o, s))[0];
 }
-async function $u(e, t, n, r, i, a, o, s = ku) {
-	let c = await Qa(t, i.hash), l = await lu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new O("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await bu(l.psks, r, i, u), p = await su(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new O("Could not decode group info");
+async function od(e, t, n, r, i, a, o, s = Iu) {
+	let c = await ao(t, i.hash), l = await gu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new D("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Du(l.psks, r, i, u), p = await mu(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new D("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new D("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new D("Epoch mismatch");
-		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new D("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new D("Resumption must be started at epoch 1");
+		if (o === void 0) throw new E("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new E("Epoch mismatch");
+		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new E("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new E("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new D("Found reinit psk but no old suspended clientState");
-			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new D("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new D("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new D("Ciphersuite mismatch");
-			if (!qi(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new D("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new E("Found reinit psk but no old suspended clientState");
+			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new E("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new E("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new E("Ciphersuite mismatch");
+			if (!ea(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
 		}
 	}
-	if (!Ji(p.groupContext.extensions, t.leafNode.capabilities)) throw new Un("client does not support every extension in the GroupContext");
-	let h = xl(p) ?? a;
-	if (h === void 0) throw new Un("No RatchetTree passed and no ratchet_tree extension");
+	if (!ta(p.groupContext.extensions, t.leafNode.capabilities)) throw new Yn("client does not support every extension in the GroupContext");
+	let h = Ol(p) ?? a;
+	if (h === void 0) throw new Yn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[Y(J(p.signer))];
-	if (g === void 0) throw new D("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new D("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new D("Could not validate credential");
-	if (!await Cl(p, g.leaf.signaturePublicKey, i.signature)) throw new Wn("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new D("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Vu(await zu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let _ = Zs(h, t.leafNode);
-	if (_ === void 0) throw new D("Could not find own leaf when processing welcome");
-	let ee = {
-		leafIndex: _,
-		privateKeys: { [Y(_)]: n.hpkePrivateKey }
-	}, te = Cc(h, _, J(p.signer)), ne = l.pathSecret === void 0 ? ee : pu(await hu(await fu(h, te, l.pathSecret, i.kdf), _, i), ee), [re, ie] = await Dl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await wl(p, l.joinerSecret, d, i)) throw new Wn("Could not verify confirmation tag");
-	let ae = await Rl(X(h.length), ie, i.kdf);
-	return Ln(ie), Ln(l.joinerSecret), [{
+	if (g === void 0) throw new E("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new E("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new E("Could not validate credential");
+	if (!await Al(p, g.leaf.signaturePublicKey, i.signature)) throw new Xn("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new E("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Ju(await Ku(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = ic(h, t.leafNode);
+	if (ee === void 0) throw new E("Could not find own leaf when processing welcome");
+	let te = {
+		leafIndex: ee,
+		privateKeys: { [Y(ee)]: n.hpkePrivateKey }
+	}, ne = Ac(h, ee, J(p.signer)), re = l.pathSecret === void 0 ? te : bu(await Su(await yu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Pl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await jl(p, l.joinerSecret, d, i)) throw new Xn("Could not verify confirmation tag");
+	let oe = await Gl(X(h.length), ae, i.kdf);
+	return Un(ae), Un(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
-		privatePath: ne,
+		privatePath: re,
 		signaturePrivateKey: n.signaturePrivateKey,
 		confirmationTag: p.confirmationTag,
 		unappliedProposals: {},
-		keySchedule: re,
-		secretTree: ae,
+		keySchedule: ie,
+		secretTree: oe,
 		historicalReceiverData: /* @__PURE__ */ new Map(),
 		groupActiveState: { kind: "active" },
 		clientConfig: s
 	}, p.extensions];
 }
-async function ed(e, t, n, r, i, a = ku) {
+async function sd(e, t, n, r, i, a = Iu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6164,14 +6233,14 @@ async function ed(e, t, n, r, i, a = ku) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await rc(o, i.hash),
+		treeHash: await uc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Vu(await Lu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Ol(u, i.kdf), f = await ll(d.confirmationKey, c, i.hash), p = await Rl(1, await K(u, "encryption", i.kdf), i.kdf);
-	return Ln(u), {
+	Ju(await Wu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Fl(u, i.kdf), f = await gl(d.confirmationKey, c, i.hash), p = await Gl(1, await K(u, "encryption", i.kdf), i.kdf);
+	return Un(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6185,50 +6254,50 @@ async function ed(e, t, n, r, i, a = ku) {
 		clientConfig: a
 	};
 }
-async function td(e, t, n) {
+async function cd(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function nd(e, t, n, r, i, a, o) {
+async function ld(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new k("No sender index found for update proposal");
-		return Vu(await Bu(a.update.leafNode, r, n, i, o)), Vu(await Wu(e, a.update.leafNode, r)), Hs(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Vu(Ju(n.remove, e)), Us(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Vu(await Gu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Vs(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [ys(d), s.add.keyPackage]]];
+		if (r === void 0) throw new O("No sender index found for update proposal");
+		return Ju(await qu(a.update.leafNode, r, n, i, o)), Ju(await Zu(e, a.update.leafNode, r)), Ys(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Ju(td(n.remove, e)), Xs(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Ju(await Qu(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Js(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Es(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function rd(e, t, n, r) {
-	let i = await gl(t, r);
+async function ud(e, t, n, r) {
+	let i = await Cl(t, r);
 	return {
 		...e,
-		unappliedProposals: vu(i, e.unappliedProposals, n, Rc(t.content.sender))
+		unappliedProposals: Tu(i, e.unappliedProposals, n, Gc(t.content.sender))
 	};
 }
-function id(e) {
-	let t = xu(e.historicalReceiverData, e.groupContext.epoch, {
+function dd(e) {
+	let t = Ou(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? ad(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? fd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function ad(e, t) {
+function fd(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Il(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Ul(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var od = L([
+var pd = I([
 	B,
-	vi,
-	Oc,
+	Ti,
+	Fc,
 	B,
 	B,
 	B
@@ -6239,10 +6308,10 @@ var od = L([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), sd = M([
+]), md = j([
 	V,
-	yi,
-	kc,
+	Ei,
+	Ic,
 	V,
 	V,
 	V
@@ -6253,10 +6322,10 @@ var od = L([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), cd = L([
+})), hd = I([
 	B,
-	vi,
-	Oc,
+	Ti,
+	Fc,
 	B
 ], (e) => [
 	e.groupId,
@@ -6264,39 +6333,39 @@ var od = L([
 	e.contentType,
 	e.authenticatedData
 ]);
-function ld(e) {
+function gd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return fd(L([B, il], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return fd(L([Ho, il], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return fd(L([Tc, il], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return yd(I([B, dl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return yd(I([Yo, dl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return yd(I([Mc, dl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function ud(e) {
-	return F(ld(e));
+function _d(e) {
+	return P(gd(e));
 }
-async function dd(e, t, n, r, i) {
-	let a = await Hc(i, e, r), o = await Uc(i, e, r);
-	return await i.hpke.encryptAead(a, o, F(Bc)(n), F(zc)(t));
+async function vd(e, t, n, r, i) {
+	let a = await Yc(i, e, r), o = await Xc(i, e, r);
+	return await i.hpke.encryptAead(a, o, P(qc)(n), P(Kc)(t));
 }
-function fd(e, t) {
+function yd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Ou(r, t), (e, t) => {
+		return [r + Fu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function pd(e, t, n, r, i, a, o, s) {
-	if (r[Y(J(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Ul(r, Y(J(a)), i.contentType, s), m = {
+async function bd(e, t, n, r, i, a, o, s) {
+	if (r[Y(J(a))] === void 0) throw new O("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Xl(r, Y(J(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, F(cd)(m), ud(o)(i)), g = await dd(e, {
+	}, h = await s.hpke.encryptAead(f, d, P(hd)(m), _d(o)(i)), g = await vd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6319,70 +6388,70 @@ async function pd(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var md = (e) => {
+var xd = (e) => {
 	switch (e.senderType) {
 		case "member": return B(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return pi;
+		case "new_member_commit": return xi;
 	}
 };
-function hd(e) {
+function Sd(e) {
 	switch (e) {
-		case "member": return j(V, (t) => ({
+		case "member": return A(V, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return ui({ senderType: e });
+		case "new_member_commit": return vi({ senderType: e });
 	}
 }
-var gd = L([
-	$c,
-	il,
-	md
+var Cd = I([
+	ol,
+	dl,
+	xd
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), _d = P(el, (e) => M([ol(e.contentType), hd(e.sender.senderType)], (t, n) => ({
+]), wd = N(sl, (e) => j([pl(e.contentType), Sd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function vd(e, t, n) {
+function Td(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return Qs(e, J(n.sender.leafIndex));
+		case "member": return ac(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = yd(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new D("Received external but no external_sender extension");
+			let e = Ed(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new E("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new D("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new D("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new E("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new E("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new D("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new D("Commit contains no update path");
+			if (n.contentType !== "commit") throw new E("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new E("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function yd(e, t) {
+function Ed(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Au(n.extensionData, 0);
-		if (e === void 0) throw new O("Could not decode ExternalSender");
+		let e = Lu(n.extensionData, 0);
+		if (e === void 0) throw new D("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function bd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Un("Can't make an application message public");
+async function Dd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Yn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await ml(e, {
-			contentTbs: Qc(n.content, "mls_public_message", t),
+		let i = await xl(e, {
+			contentTbs: al(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6398,13 +6467,13 @@ async function bd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function xd(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Un("Can't make an application message public");
-	if (r.senderType === "member" && !await hl(e, {
-		contentTbs: Qc(r.content, "mls_public_message", t),
+async function Od(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Yn("Can't make an application message public");
+	if (r.senderType === "member" && !await Sl(e, {
+		contentTbs: al(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Wn("Could not verify membership");
-	if (!await sl(a === void 0 ? vd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Wn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Xn("Could not verify membership");
+	if (!await ml(a === void 0 ? Td(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Xn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6412,104 +6481,104 @@ async function xd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Sd(e, t) {
-	let { state: n, pskIndex: r = Xu(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Nu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Cd(n, o), f = await Yu(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Un("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, _, ee] = f.needsUpdatePath ? await _c(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function kd(e, t) {
+	let { state: n, pskIndex: r = rd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Bu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Ad(n, o), f = await nd(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Yn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await wc(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
 		void 0
-	], te = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, ne = {
+	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
-		extensions: te
-	}, re = pu(ee === void 0 ? n.privatePath : mu(n.privatePath, await i.hpke.exportPrivateKey(ee)), await hu(uu(_), n.privatePath.leafIndex, i)), ie = _.at(-1), ae = ie === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await du(h, q(ie.nodeIndex), ie.secret, i.kdf), { signature: oe, framedContent: se } = await dl(n.groupContext, u, {
+		extensions: ne
+	}, ie = bu(te === void 0 ? n.privatePath : xu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Su(_u(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await vu(h, q(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await vl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), ce = await Zu(ne, u, se, oe, await rc(h, i.hash), n.confirmationTag, i.hash), le = await kl(n.keySchedule.initSecret, ae, ce, f.pskSecret, i.kdf), ue = await ll(le.keySchedule.confirmationKey, ce.confirmedTranscriptHash, i.hash), [de, fe, pe] = await Od(a, n, c, se, {
-		contentType: se.contentType,
-		signature: oe,
-		confirmationTag: ue
-	}, i), me = await wd(s, ce, ue, n, h, i, le, f, _, l), he = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, c, n.signaturePrivateKey, i.signature), le = await id(re, u, ce, se, await uc(h, i.hash), n.confirmationTag, i.hash), ue = await Il(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await gl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Fd(a, n, c, ce, {
+		contentType: ce.contentType,
+		signature: se,
+		confirmationTag: de
+	}, i), he = await jd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [ge, _e] = id(n), ve = {
-		groupContext: ce,
+	}, [_e, ve] = dd(n), ye = {
+		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Rl(X(h.length), le.encryptionSecret, i.kdf),
-		keySchedule: le.keySchedule,
-		privatePath: re,
+		secretTree: await Gl(X(h.length), ue.encryptionSecret, i.kdf),
+		keySchedule: ue.keySchedule,
+		privatePath: ie,
 		unappliedProposals: {},
-		historicalReceiverData: ge,
-		confirmationTag: ue,
+		historicalReceiverData: _e,
+		confirmationTag: de,
 		signaturePrivateKey: n.signaturePrivateKey,
-		groupActiveState: he,
+		groupActiveState: ge,
 		clientConfig: n.clientConfig
 	};
-	return Ln(ae), Ln(le.encryptionSecret), Ln(le.joinerSecret), {
-		newState: ve,
-		welcome: me,
-		commit: de,
+	return Un(oe), Un(ue.encryptionSecret), Un(ue.joinerSecret), {
+		newState: ye,
+		welcome: he,
+		commit: fe,
 		consumed: [
-			...pe,
-			..._e,
+			...me,
+			...ve,
 			n.keySchedule.initSecret
 		]
 	};
 }
-function Cd(e, t) {
+function Ad(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Fn(e)
+		reference: Vn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function wd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await ou(e ? await Dd(t, n, r, i, l, a) : await Ed(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Td(i, e, r, c, a, t, u, o, s))) : [];
+async function jd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await pu(e ? await Pd(t, n, r, i, l, a) : await Nd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Md(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Td(e, t, n, r, i, a, o, s, c) {
-	let l = Cc(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await cu(await i.hpke.importPublicKey(a.initKey), o, {
+async function Md(e, t, n, r, i, a, o, s, c) {
+	let l = Ac(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await hu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await Qa(a, i.hash),
+		newMember: await ao(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Ed(e, t, n, r, i) {
-	return Sl({
+async function Nd(e, t, n, r, i) {
+	return kl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Dd(e, t, n, r, i, a) {
-	let o = F(Is)(r);
-	return await Ed(e, t, n, [...i, {
+async function Pd(e, t, n, r, i, a) {
+	let o = P(Us)(r);
+	return await Nd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Od(e, t, n, r, i, a) {
+async function Fd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6519,13 +6588,13 @@ async function Od(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await bd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await Dd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await pd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await bd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6540,67 +6609,67 @@ async function Od(e, t, n, r, i, a) {
 		];
 	}
 }
-async function kd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = wc(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Ad(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Id(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = jc(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Ld(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await os(i, "UpdatePathNode", F(ss)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await ps(i, "UpdatePathNode", P(ms)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new k("No overlap between provided private keys and update path");
+	throw new O("No overlap between provided private keys and update path");
 }
-function Ad(e, t) {
+function Ld(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var jd = L([jc, gd], (e) => [e.wireformat, e.publicMessage]), Md = L([jc, nu], (e) => [e.wireformat, e.welcome]), Nd = L([jc, od], (e) => [e.wireformat, e.privateMessage]), Pd = L([jc, yl], (e) => [e.wireformat, e.groupInfo]), Fd = L([jc, Ja], (e) => [e.wireformat, e.keyPackage]), Id = (e) => {
+var Rd = I([Rc, Cd], (e) => [e.wireformat, e.publicMessage]), zd = I([Rc, lu], (e) => [e.wireformat, e.welcome]), Bd = I([Rc, pd], (e) => [e.wireformat, e.privateMessage]), Vd = I([Rc, El], (e) => [e.wireformat, e.groupInfo]), Hd = I([Rc, to], (e) => [e.wireformat, e.keyPackage]), Ud = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return jd(e);
-		case "mls_welcome": return Md(e);
-		case "mls_private_message": return Nd(e);
-		case "mls_group_info": return Pd(e);
-		case "mls_key_package": return Fd(e);
+		case "mls_public_message": return Rd(e);
+		case "mls_welcome": return zd(e);
+		case "mls_private_message": return Bd(e);
+		case "mls_group_info": return Vd(e);
+		case "mls_key_package": return Hd(e);
 	}
-}, Ld = P(Mc, (e) => {
+}, Wd = N(zc, (e) => {
 	switch (e) {
-		case "mls_public_message": return j(_d, (t) => ({
+		case "mls_public_message": return A(wd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return j(ru, (t) => ({
+		case "mls_welcome": return A(uu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return j(sd, (t) => ({
+		case "mls_private_message": return A(md, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return j(bl, (t) => ({
+		case "mls_group_info": return A(Dl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return j(Ya, (t) => ({
+		case "mls_key_package": return A(no, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Rd = F(L([ea, Id], (e) => [e.version, e])), zd = M([ta, Ld], (e, t) => ({
+}), Gd = P(I([sa, Ud], (e) => [e.version, e])), Kd = j([ca, Wd], (e, t) => ({
 	...t,
 	version: e
-})), Bd = () => "accept";
+})), qd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Vd(e, t, n, r, i = Bd) {
-	if (t.content.epoch < e.groupContext.epoch) throw new D("Cannot process message, epoch too old");
-	let a = await xd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function Jd(e, t, n, r, i = qd) {
+	if (t.content.epoch < e.groupContext.epoch) throw new E("Cannot process message, epoch too old");
+	let a = await Od(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Rc(a.content.sender)
+				senderLeafIndex: Gc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6608,16 +6677,16 @@ async function Vd(e, t, n, r, i = Bd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await rd(e, a, a.content.proposal, r.hash),
+			newState: await ud(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Hd(e, a, "mls_public_message", n, i, r);
+	return Yd(e, a, "mls_public_message", n, i, r);
 }
-async function Hd(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new D("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await Yu(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function Yd(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new E("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await nd(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6629,10 +6698,10 @@ async function Hd(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new D("Cannot verify commit leaf node because no commiter leaf index found");
-		Vu(await Bu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Vu(await Wu(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new E("Cannot verify commit leaf node because no commiter leaf index found");
+		Ju(await qu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Ju(await Zu(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new D("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new E("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -6646,43 +6715,43 @@ async function Hd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Ud(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Rs(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await rc(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new D("Received content as commit, but not auth");
-	let m = await Zu(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await kl(h, d, m, s.pskSecret, a.kdf);
-	if (!await ul(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Wn("Could not verify confirmation tag");
-	let _ = await Rl(X(f.length), g.encryptionSecret, a.kdf), ee = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, te = s.selfRemoved ? { kind: "removedFromGroup" } : ee === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await Xd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Gs(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await uc(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new E("Received content as commit, but not auth");
+	let m = await id(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Il(h, d, m, s.pskSecret, a.kdf);
+	if (!await _l(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Xn("Could not verify confirmation tag");
+	let ee = await Gl(X(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
-		reinit: ee
-	}, [ne, re] = id(e);
-	Ln(d), Ln(g.joinerSecret), Ln(g.encryptionSecret);
-	let ie = [...re, h];
+		reinit: te
+	}, [re, ie] = dd(e);
+	Un(d), Un(g.joinerSecret), Un(g.encryptionSecret);
+	let ae = [...ie, h];
 	return {
 		newState: {
 			...e,
-			secretTree: _,
+			secretTree: ee,
 			ratchetTree: f,
 			privatePath: u,
 			groupContext: m,
 			keySchedule: g.keySchedule,
 			confirmationTag: t.auth.confirmationTag,
-			historicalReceiverData: ne,
+			historicalReceiverData: re,
 			unappliedProposals: {},
-			groupActiveState: te
+			groupActiveState: ne
 		},
 		actionTaken: c,
-		consumed: ie
+		consumed: ae
 	};
 }
-async function Ud(e, t, n, r, i, a, o, s) {
+async function Xd(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Sc(n, J(t.leafIndex), e, r.hash), [c, l] = await Wd(s, i, J(t.leafIndex), {
+		let s = await kc(n, J(t.leafIndex), e, r.hash), [c, l] = await Zd(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await rc(s, r.hash),
+			treeHash: await uc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6692,9 +6761,9 @@ async function Ud(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Vs(n, e.leafNode), c = ys(s), l = await Sc(t, c, e, r.hash, !0), [u, d] = await Wd(l, i, c, {
+		let [t, s] = Js(n, e.leafNode), c = Es(s), l = await kc(t, c, e, r.hash, !0), [u, d] = await Zd(l, i, c, {
 			...a,
-			treeHash: await rc(l, r.hash),
+			treeHash: await uc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6704,26 +6773,26 @@ async function Ud(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Wd(e, t, n, r, i, a, o) {
-	let s = await kd(e, t.privatePath, n, r, i, a, o), c = await fu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = pu(t.privatePath, await hu(c, t.privatePath.leafIndex, o)), u = c[Ss(X(e.length))];
-	if (u === void 0) throw new k("Could not find secret for root");
+async function Zd(e, t, n, r, i, a, o) {
+	let s = await Id(e, t.privatePath, n, r, i, a, o), c = await yu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = bu(t.privatePath, await Su(c, t.privatePath.leafIndex, o)), u = c[ks(X(e.length))];
+	if (u === void 0) throw new O("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Gd = (e) => new Uint8Array(Rd(e));
-function Kd(e, t) {
-	let [n, r] = zd(e, 0) ?? [];
+var Qd = (e) => new Uint8Array(Gd(e));
+function $d(e, t) {
+	let [n, r] = Kd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function qd({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function ef({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var Jd = class e {
+var tf = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6738,14 +6807,14 @@ var Jd = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...qd(e.leaf)
+			...ef(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [ze((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [Ge((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await El(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Nl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6753,8 +6822,8 @@ var Jd = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: Kd(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await Sd({
+			add: { keyPackage: $d(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await kd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6763,8 +6832,8 @@ var Jd = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Gd(i),
-			welcome: a ? Gd({
+			commit: Qd(i),
+			welcome: a ? Qd({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6773,101 +6842,101 @@ var Jd = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = Kd(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = $d(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
-		if (Number(r.epoch) !== this.epoch || !S(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
+		if (Number(r.epoch) !== this.epoch || !x(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Vd(this.state, n, yu, this.suite);
+		let { newState: i } = await Jd(this.state, n, Eu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
-		if (!s || !c || !S(s.credential, c.credential) || !S(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
+		if (!s || !c || !x(s.credential, c.credential) || !x(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
 		return o;
 	}
 	erase() {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function Yd(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await Za(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function nf(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await io(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), qd(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), ef(e.leafNode);
 }
-async function Xd(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await $a({
+async function rf(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await oo({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Jn],
+		ciphersuites: [er],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, ya, [], t, e);
+	}, Ea, [], t, e);
 	return {
-		keyPackage: Gd({
+		keyPackage: Qd({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new Jd(await ed(t, r, i, [], e), e),
-		join: async (t) => new Jd(await Qu(Kd(t, "mls_welcome").welcome, r, i, yu, e), e),
-		renew: () => Xd(e, t, n)
+		createGroup: async (t) => new tf(await sd(t, r, i, [], e), e),
+		join: async (t) => new tf(await ad($d(t, "mls_welcome").welcome, r, i, Eu, e), e),
+		renew: () => rf(e, t, n)
 	};
 }
-async function Zd() {
-	let e = await $n();
+async function af() {
+	let e = await ar();
 	return {
-		newApplicant: async (t) => Xd(e, await e.signature.keygen(), t),
-		inspect: async (t) => Yd(Kd(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => rf(e, await e.signature.keygen(), t),
+		inspect: async (t) => nf($d(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var Qd;
-function $d() {
-	return Qd ??= ef().catch((e) => (v("e2ee unsupported", String(e)), Qd = void 0, null)), Qd;
+var of;
+function sf() {
+	return of ??= cf().catch((e) => (_("e2ee unsupported", String(e)), of = void 0, null)), of;
 }
-async function ef() {
+async function cf() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await Zd();
-		return await e.inspect((await e.newApplicant(async () => y("self-test"))).keyPackage), e;
-	})(), ai()]);
+		let e = await af();
+		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
+	})(), pi()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: ii
+		createFrames: fi
 	};
 }
 // src/signaling.ts
-var tf = /* @__PURE__ */ new Map([
-	[Fr.takenOver, "replaced"],
-	[Fr.violation, "refused"],
-	[Fr.removed, "removed"],
-	[Fr.expired, "expired"],
-	[Fr.goingAway, "expired"]
-]), nf = 6e3, rf = [1500, 3500], af = 3e3, of = 2e3, sf = 2e3, cf = 1e3, lf = [0, 100], uf = 64, df = [
+var lf = /* @__PURE__ */ new Map([
+	[Vr.takenOver, "replaced"],
+	[Vr.violation, "refused"],
+	[Vr.removed, "removed"],
+	[Vr.expired, "expired"],
+	[Vr.goingAway, "expired"]
+]), uf = 6e3, df = [1500, 3500], ff = 3e3, pf = 2e3, mf = 2e3, hf = 1e3, gf = [0, 100], _f = 64, vf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], ff = /* @__PURE__ */ new Set([
+], yf = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), pf = [1012, Fr.moved];
-function mf(e, t) {
-	let n = df[Math.min(e, df.length - 1)] ?? 0;
+]), bf = [1012, Vr.moved];
+function xf(e, t) {
+	let n = vf[Math.min(e, vf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function hf(e, t) {
-	let n = lf[e];
-	return n === void 0 ? mf(e - lf.length, t) : Math.round(n * (.5 + t()));
+function Sf(e, t) {
+	let n = gf[e];
+	return n === void 0 ? xf(e - gf.length, t) : Math.round(n * (.5 + t()));
 }
-function gf(e) {
-	return e.retryAfterMs > 0 || ff.has(e.code);
+function Cf(e) {
+	return e.retryAfterMs > 0 || yf.has(e.code);
 }
-var _f = class {
+var wf = class {
 	url;
 	handler;
 	random;
@@ -6916,7 +6985,7 @@ var _f = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", pf.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", bf.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -6926,7 +6995,7 @@ var _f = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= uf) {
+			if (this.pending.size >= _f) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -6942,7 +7011,7 @@ var _f = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(af);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(ff);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -6969,21 +7038,21 @@ var _f = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Nr);
+			t = new WebSocket(this.url, zr);
 		} catch {
 			e.failed(0);
 			return;
 		}
 		this.socket = t;
 		let n = (t, n) => {
-			v("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
+			_("ws ended", `${t} ${n}`), this.detach(1e3), this.state === "open" ? this.dropped(n) : e.failed(n);
 		}, r = (e) => {
 			clearTimeout(this.attemptTimer), this.attemptTimer = setTimeout(() => {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && rf[this.timeouts] || nf), t.onopen = () => {
-			r(nf), e.opened(t);
+		r(this.state === "resuming" && df[this.timeouts] || uf), t.onopen = () => {
+			r(uf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7003,14 +7072,14 @@ var _f = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = tf.get(e);
+		let t = lf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > cf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > hf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, hf(this.attempt++, this.random));
+		let n = Math.max(e, Sf(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7022,12 +7091,12 @@ var _f = class {
 				this.pending.set(n, {
 					body: null,
 					resolve: (e) => {
-						this.enter(), this.resumedAt = Date.now(), v("signaling resumed", `${this.lastSeq} to ${e.seq}`);
+						this.enter(), this.resumedAt = Date.now(), _("signaling resumed", `${this.lastSeq} to ${e.seq}`);
 						for (let [e, t] of this.pending) this.send(e, t);
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						v("resume refused", e.code), this.detach(1e3), gf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), Cf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7039,7 +7108,7 @@ var _f = class {
 				}));
 			},
 			failed: (e) => {
-				let t = tf.get(e);
+				let t = lf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7078,8 +7147,8 @@ var _f = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(sf), this.watchRequests();
-		}, of));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(mf), this.watchRequests();
+		}, pf));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7105,7 +7174,7 @@ var _f = class {
 		};
 		i();
 	}
-}, vf = 1e4, yf = 4e3, bf = 100, xf = class {
+}, Tf = 1e4, Ef = 4e3, Df = 100, Of = class {
 	url;
 	name;
 	hooks;
@@ -7143,7 +7212,7 @@ var _f = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Nr);
+		let t = new WebSocket(this.url, zr);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7153,7 +7222,7 @@ var _f = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), yf), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Ef), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7162,17 +7231,17 @@ var _f = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, vf);
+		}, Tf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
-		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (v("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
+		this.tries = 0, e.type === "knock.ok" && (this.resumeToken = e.resumeToken), e.type === "lobby" && (_("lobby", e.state), e.state === "waiting" ? this.hooks.waiting(e.hosted) : e.state === "admitted" ? this.end(e.pass ?? "") : this.end(new i(e.state === "closed" ? "room_closed" : e.state === "ended" ? "meeting_ended" : "turned_away")));
 	}
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!gf(e) || this.tries >= bf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, hf(this.tries++, Math.random)));
+			if (!Cf(e) || this.tries >= Df) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Sf(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7183,21 +7252,21 @@ var _f = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Sf = {
+}, kf = {
 	width: 1280,
 	height: 720
-}, Cf = [
+}, Af = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function wf(e) {
+function jf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Tf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Sf, o = Math.min(t, Cf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Mf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : kf, o = Math.min(t, Af.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = wf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = jf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7207,7 +7276,7 @@ function Tf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Ef = 1e3, Df = class {
+var Nf = 1e3, Pf = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7236,15 +7305,15 @@ var Ef = 1e3, Df = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Ef));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Nf));
 		}
 	}
 	update(e) {
 		if (!e || this.stopped.signal.aborted) return;
 		let t = this.current;
-		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (v("server address changed", this.current), this.moved());
+		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Of = class {
+}, Ff = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7261,11 +7330,11 @@ var Ef = 1e3, Df = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && ri
-		}), this.serverAddress = new Df(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
-			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), v("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
+			...t.frames && di
+		}), this.serverAddress = new Pf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
-			v("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
+			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
 		};
 	}
 	async answer(e) {
@@ -7323,7 +7392,7 @@ var Ef = 1e3, Df = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Tf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Mf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7333,14 +7402,14 @@ var Ef = 1e3, Df = class {
 		try {
 			await t.setParameters(n);
 		} catch (e) {
-			v("setParameters refused", String(e));
+			_("setParameters refused", String(e));
 		}
 	}
 	after(e) {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, kf = 12e3, Af = 5e3, jf = 6, Mf = class {
+}, If = 12e3, Lf = 5e3, Rf = 6, zf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7354,7 +7423,7 @@ var Ef = 1e3, Df = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(kf);
+				this.wasConnected || this.later(If);
 				break;
 			case "connected":
 			case "completed":
@@ -7377,26 +7446,26 @@ var Ef = 1e3, Df = class {
 		this.connected = !1, this.hooks.media(this.wasConnected ? "interrupted" : "blocked"), this.ask();
 	}
 	ask() {
-		this.asking || this.stopped || (this.asking = !0, v("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Af);
+		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
+			this.asking = !1, this.connected || this.later(Lf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > jf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Rf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Nf = {
+}, Bf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Pf = 200, Ff = 1e3, If = 16;
-function Lf(e, t) {
+}, Vf = 200, Hf = 1e3, Uf = 16;
+function Wf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Nf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Bf);
 	return n;
 }
-var Rf = class {
+var Gf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7412,7 +7481,7 @@ var Rf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Pf - performance.now() : Pf);
+		this.schedule(n ? this.sentAt + Vf - performance.now() : Vf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7420,7 +7489,7 @@ var Rf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = zf(t, n), i = this.told.get(t);
+			let r = Kf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7432,21 +7501,21 @@ var Rf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Pr.tracksPerRequest) {
-			let n = e.slice(t, t + Pr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Br.tracksPerRequest) {
+			let n = e.slice(t, t + Br.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
 	}
 	failed(e, t) {
-		if (v("view failed", t.code), t.code !== "session_gone") {
+		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Ff);
+			this.schedule(t.retryAfterMs || Hf);
 		}
 	}
 };
-function zf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / If) * If, Pr.viewPixels), a = {
+function Kf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Uf) * Uf, Br.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7454,7 +7523,7 @@ function zf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Bf = {
+var qf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7464,7 +7533,7 @@ var Bf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Vf = 1, Hf = 4e3, Uf = 3e5, Wf = 3, Gf = /* @__PURE__ */ new Set([
+}, Jf = 1, Yf = 4e3, Xf = 3e5, Zf = 3, Qf = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7478,11 +7547,11 @@ var Bf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), Kf = 6, qf = 1500, Jf = 500, Yf = (e) => new Promise((t) => setTimeout(t, e)), Xf = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", Zf = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), $f = 6, ep = 1500, tp = 500, np = (e) => new Promise((t) => setTimeout(t, e)), rp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", ip = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), Qf = class {
+].includes(e), ap = class {
 	store;
 	publishing;
 	sinks;
@@ -7522,8 +7591,8 @@ var Bf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (Xf(s) && o++ < Kf) await Yf(Math.max(s.retryAfterMs, hf(o, Math.random)));
-				else if (e && Zf(s)) await this.countDown(s.retryAfterMs);
+				else if (rp(s) && o++ < $f) await np(Math.max(s.retryAfterMs, Sf(o, Math.random)));
+				else if (e && ip(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7534,14 +7603,14 @@ var Bf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await Yf(e % 1e3 || 1e3);
+		}), await np(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new xf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Of(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7559,10 +7628,10 @@ var Bf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), $d()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), sf()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new _f(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new wf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7574,7 +7643,7 @@ var Bf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Vf }
+			...c && { e2ee: Jf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7586,21 +7655,34 @@ var Bf = {
 		await this.need().request("end", {});
 	}
 	async ask(e, t) {
-		let n = this.need();
-		return (this.encryption?.text ?? n).request(e, t);
+		let n = this.need(), r = this.encryption?.telephones, [i, a] = this.findAdmissions({
+			type: e,
+			...t
+		});
+		for (let e of i) r?.grant(e, performance.now(), a);
+		try {
+			return await (this.encryption?.text ?? n).request(e, t);
+		} catch (e) {
+			for (let e of i) r?.cancel(e);
+			throw e;
+		}
+	}
+	findAdmissions(e) {
+		return e.type === "dial" ? [[e.call], Kr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Kr.admit];
 	}
 	async exportKey(e) {
 		if (!this.encryption) throw new i("e2ee_no_key");
 		return this.encryption.exportKey(e);
 	}
 	async admit(e, t) {
-		let n = 0;
+		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
-			await this.need().request("admit", {
-				knocks: e.slice(n, n + Pr.tracksPerRequest),
-				refuse: t
+			await this.ask("admit", {
+				knocks: i.slice(a, a + Br.tracksPerRequest),
+				refuse: t,
+				...r && { connectors: r }
 			});
-		while ((n += Pr.tracksPerRequest) < e.length);
+		while ((a += Br.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7680,11 +7762,11 @@ var Bf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		v("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Rf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Mf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Gf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new zf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Wf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < Zf ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7694,13 +7776,13 @@ var Bf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Of(t.iceServers, {
+		let c = new Ff(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(Jf),
+			serverMoved: () => e.probe(tp),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7710,7 +7792,7 @@ var Bf = {
 			reply: t
 		}), this.encryption && a ? this.encryption.start(a) : this.store.dispatch({
 			type: "encryption",
-			update: m(a)
+			update: g(a)
 		}), this.publishing.attach({
 			setTrack: (e, t) => c.setTrack(e, t),
 			mute: (t, n) => e.request("mute", {
@@ -7724,12 +7806,12 @@ var Bf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new Zr(t, this.store, n, {
+		return new ai(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
 			failed: (t) => {
-				v("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
+				_("e2ee session failed", t), this.signaling === e && this.rejoin(1e3);
 			}
 		});
 	}
@@ -7743,23 +7825,23 @@ var Bf = {
 				this.counts.offers++, this.answer(e);
 				return;
 			case "media":
-				v("media", e.state), this.recovery?.server(e.state);
+				_("media", e.state), this.recovery?.server(e.state);
 				return;
 			case "slots":
 				this.playSound();
 				return;
 			case "demand":
-				v("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
+				_("demand", `${e.track} ${e.layers}`), this.peerNow?.demand(e.track, e.layers);
 				return;
 			case "joined":
-				de(e.participant) && this.hooks.came(e.participant.name);
+				_e(e.participant) && this.hooks.came(e.participant.name);
 				break;
 			case "updated":
 				e.participant.hand && e.participant.id !== t.me && !t.people.find((t) => t.id === e.participant.id)?.hand && this.hooks.raised(e.participant.name);
 				break;
 			case "left": {
 				let n = t.people.find((t) => t.id === e.participant);
-				n && de(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
+				n && _e(n) && e.reason !== "moved" && this.hooks.went(n.name, e.reason === "removed"), this.playSound();
 				break;
 			}
 			case "trackMuted":
@@ -7773,11 +7855,11 @@ var Bf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Hf);
+				}), Yf);
 				return;
 			}
 			case "moved":
-				v("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
+				_("moved", e.room), this.subscribed = /* @__PURE__ */ new Set(), this.signaling && this.readHistory(this.signaling), this.hooks.moved(e.room), this.playSound();
 				break;
 			case "role":
 				this.entry.keep(t.room, e.pass), this.hooks.role(e.role);
@@ -7804,7 +7886,7 @@ var Bf = {
 		this.ask("history", {}).then(({ lines: t }) => this.signaling === e && this.store.dispatch({
 			type: "history",
 			lines: t
-		}), (e) => v("no history", a(e).code));
+		}), (e) => _("no history", a(e).code));
 	}
 	stopped(e) {
 		let t = this.publishing.mutedByOther(e);
@@ -7813,36 +7895,36 @@ var Bf = {
 	async answer(e) {
 		let { peerNow: t, signaling: n } = this;
 		if (t && n) {
-			v("offer", e.number);
+			_("offer", e.number);
 			try {
 				let r = await t.answer(e);
 				if (this.peerNow !== t) return;
 				await n.request("answer", {
 					number: e.number,
 					sdp: r
-				}), v("answered", e.number);
+				}), _("answered", e.number);
 			} catch (e) {
 				if (this.peerNow !== t) return;
 				let n = a(e);
-				v("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
+				_("answer failed", `${n.code} ${n.message}`), n.code !== "stale_offer" && this.rejoin(1e3);
 			}
 		}
 	}
 	show() {
-		this.views?.show(Lf(this.store.get(), this.sizes));
+		this.views?.show(Wf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
 			let e = this.signaling;
 			if (!e || this.encryption?.started === !1) return;
-			let t = new Set(pe(this.store.get()));
+			let t = new Set(ye(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Pr.tracksPerRequest) {
-				let r = n.slice(t, t + Pr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Br.tracksPerRequest) {
+				let r = n.slice(t, t + Br.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
-					if (v("subscribe failed", a(t).code), this.signaling !== e) return;
+					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
 					for (let e of r) this.subscribed.delete(e);
 					let { code: n, retryAfterMs: i } = a(t);
 					(n === "rate_limited" || n === "internal") && setTimeout(() => this.subscribe(), i || 1e3);
@@ -7865,13 +7947,13 @@ var Bf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), qf) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), ep) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
 	}
 	lost(e) {
-		switch (v("session lost", e), e) {
+		switch (_("session lost", e), e) {
 			case "expired":
 				this.rejoin(0);
 				break;
@@ -7893,8 +7975,8 @@ var Bf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Uf;
-		await Yf(e);
+		let i = Date.now() + Xf;
+		await np(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -7903,9 +7985,9 @@ var Bf = {
 			} catch (r) {
 				if (t !== this.stay) return;
 				let o = a(r);
-				if (v("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (Gf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				Zf(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await Yf(Math.max(o.retryAfterMs, mf(e, Math.random)));
+				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
+				if (Qf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				ip(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await np(Math.max(o.retryAfterMs, xf(e, Math.random)));
 			}
 		}
 	}
@@ -7925,12 +8007,12 @@ var Bf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, $f = {
+}, op = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function ep(e, t) {
-	for (let n of (t && $f[e]) ?? []) {
+async function sp(e, t) {
+	for (let n of (t && op[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -7951,7 +8033,7 @@ async function ep(e, t) {
 	return "";
 }
 // src/store.ts
-function tp(e, t) {
+function cp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -7973,7 +8055,7 @@ function tp(e, t) {
 	};
 }
 // src/ui/picture.ts
-var np = class {
+var lp = class {
 	video;
 	live;
 	shown = "";
@@ -7982,17 +8064,17 @@ var np = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), rp(this.video, null), !n)) return;
-		rp(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), up(this.video, null), !n)) return;
+		up(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function rp(e, t) {
+function up(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var ip = class {
+var dp = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8070,7 +8152,7 @@ var ip = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = ap(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = fp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8083,7 +8165,7 @@ var ip = class {
 		this.changed(e);
 	}
 };
-function ap({ video: e, width: t, height: n }) {
+function fp({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8094,73 +8176,73 @@ function ap({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var op = !1, sp = null, cp = !1;
-function lp(e) {
-	op !== e && (op = e, up());
+var pp = !1, mp = null, hp = !1;
+function gp(e) {
+	pp !== e && (pp = e, _p());
 }
-async function up() {
-	cp || (op ? sp || document.hidden || !("wakeLock" in navigator) || (cp = !0, sp = await navigator.wakeLock.request("screen").catch(() => null), cp = !1, sp?.addEventListener("release", () => {
-		sp = null;
-	}), op || await up()) : (await sp?.release().catch(() => void 0), sp = null));
+async function _p() {
+	hp || (pp ? mp || document.hidden || !("wakeLock" in navigator) || (hp = !0, mp = await navigator.wakeLock.request("screen").catch(() => null), hp = !1, mp?.addEventListener("release", () => {
+		mp = null;
+	}), pp || await _p()) : (await mp?.release().catch(() => void 0), mp = null));
 }
-document.addEventListener("visibilitychange", () => void up());
+document.addEventListener("visibilitychange", () => void _p());
 // node_modules/@noble/hashes/utils.js
-function dp(e) {
+function vp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function fp(e, t = "") {
+function yp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function pp(e, t, n = "") {
-	let r = dp(e), i = e?.length, a = t !== void 0;
+function bp(e, t, n = "") {
+	let r = vp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function mp(e) {
+function xp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	fp(e.outputLen), fp(e.blockLen);
+	yp(e.outputLen), yp(e.blockLen);
 }
-function hp(e, t = !0) {
+function Sp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function gp(e, t) {
-	pp(e, void 0, "digestInto() output");
+function Cp(e, t) {
+	bp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function _p(e) {
+function wp(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function vp(...e) {
+function Tp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function yp(e) {
+function Ep(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function bp(e, t) {
+function Dp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var xp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Sp(e) {
+var Op = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function kp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Cp(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Sp(e[t]);
+function Ap(e) {
+	for (let t = 0; t < e.length; t++) e[t] = kp(e[t]);
 	return e;
 }
-var wp = xp ? (e) => e : Cp;
-function Tp(e, t = {}) {
+var jp = Op ? (e) => e : Ap;
+function Mp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Ep = (e) => ({ oid: Uint8Array.from([
+var Np = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8172,7 +8254,7 @@ var Ep = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Dp = class {
+]) }), Pp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8180,20 +8262,20 @@ var Ep = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (mp(e), pp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (xp(e), bp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), vp(r);
+		this.oHash.update(r), Tp(r);
 	}
 	update(e) {
-		return hp(this), this.iHash.update(e), this;
+		return Sp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		hp(this), pp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Sp(this), bp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8210,31 +8292,31 @@ var Ep = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Op = (e, t, n) => new Dp(e, t).update(n).digest();
-Op.create = (e, t) => new Dp(e, t);
+}, Fp = (e, t, n) => new Pp(e, t).update(n).digest();
+Fp.create = (e, t) => new Pp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function kp(e, t, n) {
-	return mp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Op(e, n, t);
+function Ip(e, t, n) {
+	return xp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Fp(e, n, t);
 }
-var Ap = /* @__PURE__ */ Uint8Array.of(0), jp = /* @__PURE__ */ Uint8Array.of();
-function Mp(e, t, n, r = 32) {
-	mp(e), fp(r, "length");
+var Lp = /* @__PURE__ */ Uint8Array.of(0), Rp = /* @__PURE__ */ Uint8Array.of();
+function zp(e, t, n, r = 32) {
+	xp(e), yp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = jp : pp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Op.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Ap[0] = e + 1, c.update(e === 0 ? jp : l).update(n).update(Ap).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), vp(l, Ap), o.slice(0, r);
+	n === void 0 ? n = Rp : bp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Fp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Lp[0] = e + 1, c.update(e === 0 ? Rp : l).update(n).update(Lp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Tp(l, Lp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Np(e, t, n) {
+function Bp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Pp(e, t, n) {
+function Vp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Fp = class {
+var Hp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8246,27 +8328,27 @@ var Fp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = yp(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ep(this.buffer);
 	}
 	update(e) {
-		hp(this), pp(e);
+		Sp(this), bp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = yp(e);
+				let t = Ep(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		hp(this), gp(e, this), this.finished = !0;
+		Sp(this), Cp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, vp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Tp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = yp(e), s = this.outputLen;
+		let o = Ep(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8286,7 +8368,7 @@ var Fp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Ip = /* @__PURE__ */ Uint32Array.from([
+}, Up = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8295,25 +8377,25 @@ var Fp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Lp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Rp = /* @__PURE__ */ BigInt(32);
-function zp(e, t = !1) {
+]), Wp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Gp = /* @__PURE__ */ BigInt(32);
+function Kp(e, t = !1) {
 	return t ? {
-		h: Number(e & Lp),
-		l: Number(e >> Rp & Lp)
+		h: Number(e & Wp),
+		l: Number(e >> Gp & Wp)
 	} : {
-		h: Number(e >> Rp & Lp) | 0,
-		l: Number(e & Lp) | 0
+		h: Number(e >> Gp & Wp) | 0,
+		l: Number(e & Wp) | 0
 	};
 }
-function Bp(e, t = !1) {
+function qp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = zp(e[a], t);
+		let { h: n, l: o } = Kp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Vp = (e, t, n) => e << n | t >>> 32 - n, Hp = (e, t, n) => t << n | e >>> 32 - n, Up = (e, t, n) => t << n - 32 | e >>> 64 - n, Wp = (e, t, n) => e << n - 32 | t >>> 64 - n, Gp = /* @__PURE__ */ Uint32Array.from([
+var Jp = (e, t, n) => e << n | t >>> 32 - n, Yp = (e, t, n) => t << n | e >>> 32 - n, Xp = (e, t, n) => t << n - 32 | e >>> 64 - n, Zp = (e, t, n) => e << n - 32 | t >>> 64 - n, Qp = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8378,7 +8460,7 @@ var Vp = (e, t, n) => e << n | t >>> 32 - n, Hp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), Kp = /* @__PURE__ */ new Uint32Array(64), qp = class extends Fp {
+]), $p = /* @__PURE__ */ new Uint32Array(64), em = class extends Hp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8399,37 +8481,37 @@ var Vp = (e, t, n) => e << n | t >>> 32 - n, Hp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) Kp[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) $p[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = Kp[e - 15], n = Kp[e - 2], r = bp(t, 7) ^ bp(t, 18) ^ t >>> 3, i = bp(n, 17) ^ bp(n, 19) ^ n >>> 10;
-			Kp[e] = i + Kp[e - 7] + r + Kp[e - 16] | 0;
+			let t = $p[e - 15], n = $p[e - 2], r = Dp(t, 7) ^ Dp(t, 18) ^ t >>> 3, i = Dp(n, 17) ^ Dp(n, 19) ^ n >>> 10;
+			$p[e] = i + $p[e - 7] + r + $p[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = bp(o, 6) ^ bp(o, 11) ^ bp(o, 25), u = l + t + Np(o, s, c) + Gp[e] + Kp[e] | 0, d = (bp(n, 2) ^ bp(n, 13) ^ bp(n, 22)) + Pp(n, r, i) | 0;
+			let t = Dp(o, 6) ^ Dp(o, 11) ^ Dp(o, 25), u = l + t + Bp(o, s, c) + Qp[e] + $p[e] | 0, d = (Dp(n, 2) ^ Dp(n, 13) ^ Dp(n, 22)) + Vp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		vp(Kp);
+		Tp($p);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), vp(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Tp(this.buffer);
 	}
-}, Jp = class extends qp {
-	A = Ip[0] | 0;
-	B = Ip[1] | 0;
-	C = Ip[2] | 0;
-	D = Ip[3] | 0;
-	E = Ip[4] | 0;
-	F = Ip[5] | 0;
-	G = Ip[6] | 0;
-	H = Ip[7] | 0;
+}, tm = class extends em {
+	A = Up[0] | 0;
+	B = Up[1] | 0;
+	C = Up[2] | 0;
+	D = Up[3] | 0;
+	E = Up[4] | 0;
+	F = Up[5] | 0;
+	G = Up[6] | 0;
+	H = Up[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, Yp = /* @__PURE__ */ Tp(() => new Jp(), /* @__PURE__ */ Ep(1)), Z = {
+}, nm = /* @__PURE__ */ Mp(() => new tm(), /* @__PURE__ */ Np(1)), Z = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8447,16 +8529,16 @@ var Vp = (e, t, n) => e << n | t >>> 32 - n, Hp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function Xp(e) {
+function rm(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw C();
+			if (t < 1 || t > 3) throw S();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw C();
+		if (n + a > e.length) throw S();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -8466,67 +8548,67 @@ function Xp(e) {
 	return t;
 }
 function Q(e, t) {
-	return Xp($(e, t));
+	return rm($(e, t));
 }
 function $(e, t) {
-	if (e?.tag !== t) throw C();
+	if (e?.tag !== t) throw S();
 	return e.content;
 }
-function Zp(e) {
+function im(e) {
 	let t = [], n = 0;
 	for (let r of $(e, Z.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var Qp = (e) => String.fromCharCode(...e);
-function $p(e) {
-	let t = Qp($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw C();
+var am = (e) => String.fromCharCode(...e);
+function om(e) {
+	let t = am($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw S();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function em(e) {
-	if (e.length === 0 || e[0] >= 128) throw C();
+function sm(e) {
+	if (e.length === 0 || e[0] >= 128) throw S();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/account/constraints.ts
-var tm = [
+var cm = [
 	Z.email,
 	Z.dns,
 	Z.uri,
 	Z.address
 ];
-function nm(e, t) {
+function lm(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== Z.address && !rm(t) ? !1 : (r.length === 0 || r.some((e) => im(t, e))) && !n.some((e) => !e.permitted && im(t, e));
+	return t.tag !== Z.address && !um(t) ? !1 : (r.length === 0 || r.some((e) => dm(t, e))) && !n.some((e) => !e.permitted && dm(t, e));
 }
-function rm(e) {
-	let t = Qp(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
+function um(e) {
+	let t = am(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function im(e, { permitted: t, base: n }) {
+function dm(e, { permitted: t, base: n }) {
 	if (e.tag === Z.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = rm(e), i = Qp(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Z.email && a >= 0) return r === o && Qp(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = um(e), i = am(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Z.email && a >= 0) return r === o && am(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var am = "2.5.29.32.0";
-function om(e) {
+var fm = "2.5.29.32.0";
+function pm(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [am];
+	], i = [fm];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== am && (i.includes(e) || i.includes(am)));
-		if (o.asserted.includes(am) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === am || e.subject === am)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(am)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== fm && (i.includes(e) || i.includes(fm)));
+		if (o.asserted.includes(fm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === fm || e.subject === fm)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(fm)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -8534,23 +8616,23 @@ function om(e) {
 	return !0;
 }
 // src/account/signature.ts
-var { subtle: sm } = crypto, cm = 1024, lm = {
+var { subtle: mm } = crypto, hm = 1024, gm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, um = {
+}, _m = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, dm = {
+}, vm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, fm = {
+}, ym = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, pm = {
+}, bm = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8577,19 +8659,19 @@ var { subtle: sm } = crypto, cm = 1024, lm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function mm(e) {
-	if (!e) throw C();
+function xm(e) {
+	if (!e) throw S();
 	let [t, n] = Q(e, Z.sequence), [r, i] = Q(t, Z.sequence), a;
-	switch (Zp(r)) {
+	switch (im(r)) {
 		case "1.2.840.10045.2.1":
-			a = lm[Zp(i)];
+			a = gm[im(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = Q(Xp($(n, Z.bits).slice(1))[0], Z.sequence);
-			hm($(e, Z.integer)) >= cm && (a = "RSA");
+			let [e] = Q(rm($(n, Z.bits).slice(1))[0], Z.sequence);
+			Sm($(e, Z.integer)) >= hm && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -8597,15 +8679,15 @@ function mm(e) {
 		kind: a
 	} : null;
 }
-function hm(e) {
+function Sm(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function gm(e) {
+function Cm(e) {
 	let [t, n] = Q(e, Z.sequence);
-	return Zp(t) === "1.2.840.113549.1.1.10" ? _m(n) : pm[Zp(t)] ?? null;
+	return im(t) === "1.2.840.113549.1.1.10" ? wm(n) : bm[im(t)] ?? null;
 }
-function _m(e) {
+function wm(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -8613,78 +8695,78 @@ function _m(e) {
 		163
 	].map((t) => {
 		let n = Q(e, Z.sequence).find((e) => e.tag === t);
-		return n && Xp(n.content)[0];
+		return n && rm(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => dm[Zp(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
-	return !c || Zp(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : em($(r, Z.integer)) === fm[c] ? {
+	let a = (e) => vm[im(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
+	return !c || im(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : sm($(r, Z.integer)) === ym[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function vm(e, t) {
+function Tm(e, t) {
 	let n = new Uint8Array(2 * t);
-	return Q(Xp(e)[0], Z.sequence).forEach((e, r) => {
+	return Q(rm(e)[0], Z.sequence).forEach((e, r) => {
 		let i = $(e, Z.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw C();
+		if (r > 1 || a.length > t) throw S();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function ym({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => sm.importKey("spki", e, t, !1, ["verify"]);
+async function Em({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => mm.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && sm.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && sm.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && mm.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && mm.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), vm(i, um[t]), r);
-		default: return t === "RSA" && sm.verify({
+		}), Tm(i, _m[t]), r);
+		default: return t === "RSA" && mm.verify({
 			name: n.name,
-			saltLength: fm[n.hash]
+			saltLength: ym[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/account/certificate.ts
-var bm = 100;
-function xm(e, t, n) {
+var Dm = 100;
+function Om(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = $(t, Z.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => tm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => cm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = em($(e, Z.integer));
+			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = sm($(e, Z.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = Q(t, Z.sequence).flatMap((e) => Xp(e.content).map((t) => {
+			let e = Q(t, Z.sequence).flatMap((e) => rm(e.content).map((t) => {
 				let [n] = Q(t, Z.sequence);
-				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw C();
+				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw S();
 				return {
 					permitted: e.tag === Z.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => tm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => cm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => Zp(Q(e, Z.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => im(Q(e, Z.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = Q(t, Z.sequence).map((e) => {
 			let [t, n] = Q(e, Z.sequence);
 			return {
-				issuer: Zp(t),
-				subject: Zp(n)
+				issuer: im(t),
+				subject: im(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = em(e.content);
+			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = sm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Zp(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = em($(t, Z.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(im(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = sm($(t, Z.integer)), !0;
 		default: return !1;
 	}
 }
-function Sm(e) {
+function km(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -8702,36 +8784,36 @@ function Sm(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? Q(Q(e, Z.extensions)[0], Z.sequence) : []) {
-		let [e, ...i] = Q(r, Z.sequence), a = Zp(e);
-		if (n.has(a)) throw C();
+		let [e, ...i] = Q(r, Z.sequence), a = im(e);
+		if (n.has(a)) throw S();
 		n.add(a);
-		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && xm(a, Xp(s)[0], t);
+		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && Om(a, rm(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Cm(e) {
-	let t = Xp(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? em($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S($(r, Z.sequence), $(c, Z.sequence))) throw C();
-	em($(s, Z.integer));
-	let [m, h] = Q(u, Z.sequence), g = Sm(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
+function Am(e) {
+	let t = rm(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? sm($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x($(r, Z.sequence), $(c, Z.sequence))) throw S();
+	sm($(s, Z.integer));
+	let [m, h] = Q(u, Z.sequence), g = km(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => Qp(e.content)),
-		from: $p(m),
-		until: $p(h),
-		publicKey: mm(f),
+		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => am(e.content)),
+		from: om(m),
+		until: om(h),
+		publicKey: xm(f),
 		issuer: l.whole,
 		subject: d.whole,
-		selfIssued: S(l.whole, d.whole),
+		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: gm(r),
+		scheme: Cm(r),
 		signature: $(i, Z.bits).slice(1)
 	};
 }
-var wm = {
+var jm = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8746,59 +8828,59 @@ var wm = {
 		hash: "SHA-256"
 	}
 };
-async function Tm({ publicKey: e }, t, n) {
-	let r = e && wm[e.kind];
-	return e && r ? ym(e, r, t, n) : !1;
+async function Mm({ publicKey: e }, t, n) {
+	let r = e && jm[e.kind];
+	return e && r ? Em(e, r, t, n) : !1;
 }
-function Em(e, t) {
+function Nm(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Dm(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => nm(t.subtrees, e))) && (!n || om(e));
+function Pm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => lm(t.subtrees, e))) && (!n || pm(e));
 }
-async function Om(e, t, n) {
-	let [r, ...i] = e.map(Cm);
-	if (!r || !Em(r, n)) return null;
-	if (t.some((e) => S(e, r.der))) return r;
+async function Fm(e, t, n) {
+	let [r, ...i] = e.map(Am);
+	if (!r || !Nm(r, n)) return null;
+	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Cm(e)];
+			return [Am(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Em(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Nm(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > bm || !Dm(e, l, o)) && await ym(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Dm || !Pm(e, l, o)) && await Em(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var km = new Yt(), Am = new Xt();
-async function jm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Pm(e, t, a, i).createSenderContext({
-		recipientPublicKey: Nm,
+var Im = new tn(), Lm = new nn();
+async function Rm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Vm(e, t, a, i).createSenderContext({
+		recipientPublicKey: Bm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Fm(o)
+		context: Hm(o)
 	};
 }
-async function Mm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Pm(e, t, a, r).createRecipientContext({
-		recipientKey: Nm,
+async function zm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Vm(e, t, a, r).createRecipientContext({
+		recipientKey: Bm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Fm(o);
+	return a.fill(0), Hm(o);
 }
-var Nm = {};
-function Pm({ id: e }, t, n, r) {
-	return new Tn({
+var Bm = {};
+function Vm({ id: e }, t, n, r) {
+	return new jn({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8807,48 +8889,48 @@ function Pm({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Dn(),
+		kdf: new Nn(),
 		aead: t
 	});
 }
-function Fm(e) {
+function Hm(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
-		export: async (t, n) => new Uint8Array(await e.export(y(t), n))
+		export: async (t, n) => new Uint8Array(await e.export(v(t), n))
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var Im = BigInt(0), Lm = BigInt(1), Rm = BigInt(2), zm = BigInt(7), Bm = BigInt(256), Vm = BigInt(113), Hm = [], Um = [], Wm = [];
-for (let e = 0, t = Lm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Hm.push(2 * (5 * r + n)), Um.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Im;
-	for (let e = 0; e < 7; e++) t = (t << Lm ^ (t >> zm) * Vm) % Bm, t & Rm && (i ^= Lm << (Lm << BigInt(e)) - Lm);
-	Wm.push(i);
+var Um = BigInt(0), Wm = BigInt(1), Gm = BigInt(2), Km = BigInt(7), qm = BigInt(256), Jm = BigInt(113), Ym = [], Xm = [], Zm = [];
+for (let e = 0, t = Wm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], Ym.push(2 * (5 * r + n)), Xm.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Um;
+	for (let e = 0; e < 7; e++) t = (t << Wm ^ (t >> Km) * Jm) % qm, t & Gm && (i ^= Wm << (Wm << BigInt(e)) - Wm);
+	Zm.push(i);
 }
-var Gm = Bp(Wm, !0), Km = Gm[0], qm = Gm[1], Jm = (e, t, n) => n > 32 ? Up(e, t, n) : Vp(e, t, n), Ym = (e, t, n) => n > 32 ? Wp(e, t, n) : Hp(e, t, n);
-function Xm(e, t = 24) {
+var Qm = qp(Zm, !0), $m = Qm[0], eh = Qm[1], th = (e, t, n) => n > 32 ? Xp(e, t, n) : Jp(e, t, n), nh = (e, t, n) => n > 32 ? Zp(e, t, n) : Yp(e, t, n);
+function rh(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = Jm(a, o, 1) ^ n[r], c = Ym(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = th(a, o, 1) ^ n[r], c = nh(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Um[n], a = Jm(t, i, r), o = Ym(t, i, r), s = Hm[n];
+			let r = Xm[n], a = th(t, i, r), o = nh(t, i, r), s = Ym[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= Km[r], e[1] ^= qm[r];
+		e[0] ^= $m[r], e[1] ^= eh[r];
 	}
-	vp(n);
+	Tp(n);
 }
-var Zm = class e {
+var ih = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8861,17 +8943,17 @@ var Zm = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, fp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = _p(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, yp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = wp(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		wp(this.state32), Xm(this.state32, this.rounds), wp(this.state32), this.posOut = 0, this.pos = 0;
+		jp(this.state32), rh(this.state32, this.rounds), jp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		hp(this), pp(e);
+		Sp(this), bp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8887,7 +8969,7 @@ var Zm = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		hp(this, !1), pp(e), this.finish();
+		Sp(this, !1), bp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8901,94 +8983,94 @@ var Zm = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return fp(e), this.xofInto(new Uint8Array(e));
+		return yp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (gp(e, this), this.finished) throw Error("digest() was already called");
+		if (Cp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, vp(this.state);
+		this.destroyed = !0, Tp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, Qm = /* @__PURE__ */ ((e, t, n, r = {}) => Tp(() => new Zm(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Ep(8)), { subtle: $m } = crypto, eh = $m, th = { name: "ML-KEM-768" }, nh = "raw-public", rh = async (e, t) => new Uint8Array(await $m.deriveBits({
+}, ah = /* @__PURE__ */ ((e, t, n, r = {}) => Mp(() => new ih(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Np(8)), { subtle: oh } = crypto, sh = oh, ch = { name: "ML-KEM-768" }, lh = "raw-public", uh = async (e, t) => new Uint8Array(await oh.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), ih = async (e, t = "raw") => new Uint8Array(await $m.exportKey(t, e)), ah = new En(), oh = {
-	id: ah.id,
+}, e, 256)), dh = async (e, t = "raw") => new Uint8Array(await oh.exportKey(t, e)), fh = new Mn(), ph = {
+	id: fh.id,
 	async generate() {
-		let e = await $m.generateKey({
+		let e = await oh.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return sh(e.privateKey, await ih(e.publicKey));
+		return mh(e.privateKey, await dh(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await ah.encap({ recipientPublicKey: await ch(e) });
+		let { enc: t, sharedSecret: n } = await fh.encap({ recipientPublicKey: await hh(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function sh(e, t) {
+function mh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await ch(t)
+				publicKey: await hh(t)
 			};
-			return new Uint8Array(await ah.decap({
+			return new Uint8Array(await fh.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw C();
+				throw S();
 			}));
 		}
 	};
 }
-var ch = (e) => ah.deserializePublicKey(e).catch(() => {
-	throw C();
-}), lh = 1184, uh = 1088, dh = {
+var hh = (e) => fh.deserializePublicKey(e).catch(() => {
+	throw S();
+}), gh = 1184, _h = 1088, vh = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([$m.generateKey(th, !1, ["encapsulateBits", "decapsulateBits"]), $m.generateKey("X25519", !1, ["deriveBits"])]);
-		return fh(async (t) => new Uint8Array(await eh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, b(await ih(e.publicKey, nh), await ih(t.publicKey)));
+		let [e, t] = await Promise.all([oh.generateKey(ch, !1, ["encapsulateBits", "decapsulateBits"]), oh.generateKey("X25519", !1, ["deriveBits"])]);
+		return yh(async (t) => new Uint8Array(await sh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await dh(e.publicKey, lh), await dh(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw C();
-		let t = e.slice(lh), [n, r, i] = await Promise.all([
-			$m.importKey(nh, e.slice(0, lh), th, !0, ["encapsulateBits"]).catch(() => {
-				throw C();
+		if (e.length !== 1216) throw S();
+		let t = e.slice(gh), [n, r, i] = await Promise.all([
+			oh.importKey(lh, e.slice(0, gh), ch, !0, ["encapsulateBits"]).catch(() => {
+				throw S();
 			}),
-			$m.importKey("raw", t, "X25519", !0, []),
-			$m.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await eh.encapsulateBits("ML-KEM-768", n), s = await ih(i.publicKey), c = ph(new Uint8Array(a), await rh(i.privateKey, r), s, t);
+			oh.importKey("raw", t, "X25519", !0, []),
+			oh.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await sh.encapsulateBits("ML-KEM-768", n), s = await dh(i.publicKey), c = bh(new Uint8Array(a), await uh(i.privateKey, r), s, t);
 		return {
-			enc: b(new Uint8Array(o), s),
+			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function fh(e, t, n) {
+function yh(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw C();
-			let i = r.slice(uh), a = await $m.importKey("raw", i, "X25519", !0, []);
-			return ph(await e(r.slice(0, uh)), await rh(t, a), i, n.slice(lh));
+			if (r.length !== 1120) throw S();
+			let i = r.slice(_h), a = await oh.importKey("raw", i, "X25519", !0, []);
+			return bh(await e(r.slice(0, _h)), await uh(t, a), i, n.slice(gh));
 		}
 	};
 }
-function ph(e, t, n, r) {
-	let i = b(e, t, n, r, y("\\.//^\\")), a = Qm(i);
+function bh(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = ah(i);
 	for (let n of [
 		e,
 		t,
@@ -8996,86 +9078,86 @@ function ph(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var mh;
-function hh() {
-	return mh ??= dh.generate().then(() => !0, () => !1), mh;
+var xh;
+function Sh() {
+	return xh ??= vh.generate().then(() => !0, () => !1), xh;
 }
 // src/account/channel.ts
-var { subtle: gh } = crypto, _h = {
+var { subtle: Ch } = crypto, wh = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, vh = {
+}, Th = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, yh = 1, bh = 204800, xh = 7948800, Sh = 16, Ch = 25, wh = 16, Th = (e, t) => y(`sotto ${e} 1 ${t}`), Eh = x(0, 1);
-async function Dh(e, t, n) {
-	let r = new Ve(t);
-	if (r.integer(1) !== _h.identity) throw C();
+}, Eh = 1, Dh = 204800, Oh = 7948800, kh = 16, Ah = 25, jh = 16, Mh = (e, t) => v(`sotto ${e} 1 ${t}`), Nh = b(0, 1);
+async function Ph(e, t, n) {
+	let r = new qe(t);
+	if (r.integer(1) !== wh.identity) throw S();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw C();
+	if (o < 1 || o > 5) throw S();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Om(s, e.roots, n);
+	let l = await Fm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Tm(l, b(Th(e.service, "identity"), Eh, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new Ve(a);
-	if (u.integer(1) !== yh) throw C();
+	if (!await Mm(l, y(Mh(e.service, "identity"), Nh, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new qe(a);
+	if (u.integer(1) !== Eh) throw S();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw C();
+		if (m.has(e)) throw S();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > xh) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Oh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await Be(a),
+		hash: await Ke(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function Oh(e) {
-	if (e.keys.has(1) && await hh()) return {
+async function Fh(e) {
+	if (e.keys.has(1) && await Sh()) return {
 		suite: 1,
-		kem: dh
+		kem: vh
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: oh
+		kem: ph
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function kh(e, t, n) {
-	let r = await n.generate(), i = b(x(_h.open, 1), x(yh, 1), x(t, 2), e.hash), { enc: a, context: o } = await jm(n, km, e.keys.get(t), b(Th(e.service, "open"), Eh, i)), s = b(i, Ie(a), Ie(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Ih(e, t, n) {
+	let r = await n.generate(), i = y(b(wh.open, 1), b(Eh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Rm(n, Im, e.keys.get(t), y(Mh(e.service, "open"), Nh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Ah(e.service, n, r, c, s, t)
+		finish: (t) => Lh(e.service, n, r, c, s, t)
 	};
 }
-async function Ah(e, t, n, r, a, o) {
-	let s = new Ve(o);
-	if (s.integer(1) !== _h.accept) throw C();
-	let c = s.take(Sh), l = s.bytes16(), u = s.take(32);
+async function Lh(e, t, n, r, a, o) {
+	let s = new qe(o);
+	if (s.integer(1) !== wh.accept) throw S();
+	let c = s.take(kh), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await jh(e, r, await (await Mm(t, Am, n, l, b(Th(e, "accept"), Eh, await Be(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
-	if (!S(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Mh(e, c, d.binding, d.toService, d.toClient);
+	let d = await Rh(e, r, await (await zm(t, Lm, n, l, y(Mh(e, "accept"), Nh, await Ke(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
+	return new zh(e, c, d.binding, d.toService, d.toClient);
 }
-async function jh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [x(e.length, 4), e]), o = await Be(b(Th(e, "transcript"), Eh, ...a)), s = kp(Yp, n, t);
+async function Rh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Ke(y(Mh(e, "transcript"), Nh, ...a)), s = Ip(nm, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Mp(Yp, s, b(Th(e, t), Eh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await gh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => zp(nm, s, y(Mh(e, t), Nh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Ch.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -9088,7 +9170,7 @@ async function jh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Mh = class {
+var zh = class {
 	id;
 	binding;
 	service;
@@ -9100,17 +9182,17 @@ var Mh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = b(x(_h.data, 1), this.id, x(this.sent++, 8));
-		if (t.length + e.length + wh > bh) throw new i("too_large");
-		return b(t, new Uint8Array(await gh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(wh.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + jh > Dh) throw new i("too_large");
+		return y(t, new Uint8Array(await Ch.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ch);
-		if (!S(t, b(x(_h.data, 1), this.id, x(this.came++, 8)))) throw C();
+		let t = e.slice(0, Ah);
+		if (!x(t, y(b(wh.data, 1), this.id, b(this.came++, 8)))) throw S();
 		try {
-			return new Uint8Array(await gh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ch)));
+			return new Uint8Array(await Ch.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ah)));
 		} catch {
-			throw C();
+			throw S();
 		}
 	}
 	parameters(e, t, n) {
@@ -9120,21 +9202,21 @@ var Mh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: b(Th(this.service, "frame"), Eh, x(e, 1), n)
+			additionalData: y(Mh(this.service, "frame"), Nh, b(e, 1), n)
 		};
 	}
 };
-function Nh(e) {
-	let t = y(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
+function Bh(e) {
+	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
+var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === vh.busy ? "busy" : e === vh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Th.busy ? "busy" : e === Th.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Rh = class {
+}, Gh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9162,7 +9244,7 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === _h.reset) throw new Lh(t[t.length - 1] ?? 0);
+		if (t[0] === wh.reset) throw new Wh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9173,7 +9255,7 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, zh = class {
+}, Kh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9187,7 +9269,7 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Ih;
+		return !this.over && Date.now() - this.since < Uh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9195,7 +9277,7 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Nh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Bh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9206,14 +9288,14 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(_h.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Fh));
+				let e = await this.session.open(await this.frames.expect(wh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Hh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Bh = class {
+}, qh = class {
 	way;
 	peer = null;
 	line = null;
@@ -9221,11 +9303,11 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Ph;
+		let n = Date.now() + Vh;
 		for (let r = 0;; r++) {
-			let a = await Vh(n, this.open()), o = a.received;
+			let a = await Jh(n, this.open()), o = a.received;
 			try {
-				return await Vh(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Jh(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9242,25 +9324,25 @@ var Ph = 2e4, Fh = 6e4, Ih = 33e5, Lh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Lh) || t.reason !== vh.identity || e > 0) throw t;
+			if (!(t instanceof Wh) || t.reason !== Th.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Rh(o);
-			await Vh(Date.now() + Ph, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([_h.identify])), this.peer = await Dh(n, await e.expect(_h.identity), Date.now()));
-			let { suite: t, kem: a } = await Oh(this.peer), s = await kh(this.peer, t, a);
+			let e = new Gh(o);
+			await Jh(Date.now() + Vh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([wh.identify])), this.peer = await Ph(n, await e.expect(wh.identity), Date.now()));
+			let { suite: t, kem: a } = await Fh(this.peer), s = await Ih(this.peer, t, a);
 			e.send(s.frame);
-			let c = new zh(e, await s.finish(await e.expect(_h.accept)), i);
+			let c = new Kh(e, await s.finish(await e.expect(wh.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Vh(e, t) {
+async function Jh(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9271,12 +9353,12 @@ async function Vh(e, t) {
 	}
 }
 // src/account/identity.ts
-var Hh = class {
+var Yh = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Bh({
+		this.domain = e.domain, this.asking = new qh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9294,9 +9376,9 @@ var Hh = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Uh(r);
+			throw Xh(r);
 		}
-		throw Uh({
+		throw Xh({
 			status: r,
 			headers: i,
 			body: {
@@ -9310,16 +9392,16 @@ var Hh = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = _r());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Cr());
 		let s = await this.asking.ask(async () => {
-			let a = r && await gr(r, {
+			let a = r && await Sr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: _r(),
+				id: Cr(),
 				method: e,
 				path: t,
 				headers: {
@@ -9336,34 +9418,34 @@ var Hh = class {
 		};
 	}
 };
-function Uh({ headers: e, body: t }) {
+function Xh({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var Wh = 16, Gh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Le((await Be(b(y(e), x(0, 1), t))).subarray(0, Wh))));
-async function Kh(e) {
-	return (await Gh(e)).join(".");
+var Zh = 16, Qh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Ue((await Ke(y(v(e), b(0, 1), t))).subarray(0, Zh))));
+async function $h(e) {
+	return (await Qh(e)).join(".");
 }
-async function qh({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await Jh(e, n) : e, s = new Hh(o, r, i);
+async function eg({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await tg(e, n) : e, s = new Yh(o, r, i);
 	try {
-		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(Re(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(We(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await Kh(o),
+				fingerprint: await $h(o),
 				basis: a
 			},
-			keys: n.map(Re),
+			keys: n.map(We),
 			clockOffsetMs: r
 		};
 	} finally {
 		s.close();
 	}
 }
-async function Jh(e, t) {
-	let n = await Gh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function tg(e, t) {
+	let n = await Qh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9371,7 +9453,7 @@ async function Jh(e, t) {
 	};
 }
 // src/account/trust.ts
-async function Yh(e) {
+async function ng(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9384,25 +9466,25 @@ async function Yh(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return Xh(await t.json().catch(() => null));
+	return rg(await t.json().catch(() => null));
 }
-function Xh(e) {
+function rg(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => Re(String(e)))
+		roots: n.map((e) => We(String(e)))
 	};
 }
 // sdk/src/identity.ts
-function Zh(e, t) {
+function ig(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await Yh((e, t) => fetch(n + String(e), t));
+			let e = await ng((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return qh({
+			return eg({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9412,11 +9494,11 @@ function Zh(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function Qh(e) {
-	let t = new $h(e);
+async function ag(e) {
+	let t = new og(e);
 	return await t.join(), t;
 }
-var $h = class {
+var og = class {
 	store;
 	media;
 	publishing;
@@ -9435,7 +9517,7 @@ var $h = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = tp(ne(n, "en"), re);
+		let { get: c, subscribe: l, dispatch: u } = cp(ce(n, "en"), le);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9443,37 +9525,37 @@ var $h = class {
 		}, u({
 			type: "encryption",
 			update: { set: { pin: o ?? "" } }
-		}), this.media = new Oe((e) => this.publishing.ended(e));
+		}), this.media = new Pe((e) => this.publishing.ended(e));
 		let d = navigator.mediaCapabilities;
-		this.publishing = new Pe(this.store, this.media, {
+		this.publishing = new Be(this.store, this.media, {
 			codec: a,
-			scalability: ep(a, d?.encodingInfo.bind(d)),
+			scalability: sp(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
 			}),
 			refused: (e) => reportError(e)
-		}), this.speakers.hidden = !0, this.sinks = new Ce(this.speakers, (e) => this.store.dispatch({
+		}), this.speakers.hidden = !0, this.sinks = new ke(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new Qf(this.store, this.publishing, this.sinks, {
-			socket: we(e),
+		})), this.stay = new ap(this.store, this.publishing, this.sinks, {
+			socket: Ae(e),
 			client: "sdk/1",
-			identity: Zh(e, s),
+			identity: ig(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Bf), l((e) => {
-			this.draw(e), lp(e.screen === "meeting"), this.emit("change", this);
+		}, qf), l((e) => {
+			this.draw(e), gp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new ip((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new dp((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9513,7 +9595,7 @@ var $h = class {
 		return this.store.get().role;
 	}
 	get people() {
-		return fe(this.store.get());
+		return ve(this.store.get());
 	}
 	get speaker() {
 		return this.store.get().speaker;
@@ -9525,7 +9607,7 @@ var $h = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return tg(this.store.get());
+		return cg(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9537,13 +9619,13 @@ var $h = class {
 		return this.publishing.set(e, t);
 	}
 	devices() {
-		return Me();
+		return Re();
 	}
 	async use(e, { id: t }) {
-		be(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
+		Ee(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = eg(t, n), i = new np(e, (t) => {
+		let r = sg(t, n), i = new lp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9551,7 +9633,7 @@ var $h = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(he(this.store.get()), eg(e, t))?.track ?? null;
+		return this.find(xe(this.store.get()), sg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9569,7 +9651,7 @@ var $h = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", tg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", cg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9585,7 +9667,7 @@ var $h = class {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	draw(e) {
-		let t = he(e);
+		let t = xe(e);
 		for (let [e, n] of this.pictures) {
 			let r = this.find(t, e);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -9600,8 +9682,8 @@ var $h = class {
 			track: r
 		};
 	}
-}, eg = (e, t) => t === "screen" ? `${e}/screen` : e, tg = ({ link: e, media: t }) => ({
+}, sg = (e, t) => t === "screen" ? `${e}/screen` : e, cg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-export { i as Failure, $h as Meeting, r as SottoRoom, Qh as join };
+export { i as Failure, og as Meeting, r as SottoRoom, ag as join };

@@ -1,9 +1,9 @@
 // The user's consent to a connector (docs/reference/e2ee-protocol.md#connectors). The node can ask
-// this client to add any leaf; a connector's is added only if the user asked for a recording.
+// this client to add any leaf; a connector's is added only if the user asked for it.
 
 import type { GroupMember } from './status';
 
-/** How long after the user's request the node may name the connector. */
+/** How long after a request to record the node may name the connector. */
 const requestLifetimeMs = 30_000;
 
 export class ConnectorConsent {
@@ -15,9 +15,14 @@ export class ConnectorConsent {
     this.self = self;
   }
 
-  /** The user asks for a recording, which admits one connector. */
-  grant(now: number): void {
-    this.requestedUntil = now + requestLifetimeMs;
+  /** Whether the connector has been added and has not left. */
+  get isClaimed(): boolean {
+    return this.admitted !== null;
+  }
+
+  /** The user's request admits one connector. */
+  grant(now: number, lifetimeMs = requestLifetimeMs): void {
+    this.requestedUntil = now + lifetimeMs;
   }
 
   /** The request has failed. */

@@ -66,10 +66,11 @@ export function parseCredential(credential: Uint8Array): GroupMember {
 /** The member that a leaf or KeyPackage stands for. Throws if its credential is malformed. */
 export function parseMember({ credential, signatureKey }: LeafIdentity): GroupMember {
   const member = parseCredential(credential);
-  const { connector, admittedBy } = parseObject(credential);
+  const { connector, admittedBy, admission } = parseObject(credential);
   if (connector === undefined) return member;
   if (typeof connector !== 'string' || connector === '' || typeof admittedBy !== 'string' || admittedBy === '') throw new Error('e2ee: malformed credential');
-  return { ...member, connector: { admittedBy, key: btoa(String.fromCharCode(...signatureKey)) } };
+  const telephone = connector === 'telephone' && { admission: typeof admission === 'string' ? admission : '' };
+  return { ...member, connector: { admittedBy, key: btoa(String.fromCharCode(...signatureKey)), ...telephone } };
 }
 
 /** Six groups of five digits from an epoch authenticator. */

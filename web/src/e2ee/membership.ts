@@ -7,6 +7,7 @@ import type { E2EEAdd, E2EETaskEvent } from '../wire';
 import { encodeCredential, newGroupId, parseCredential, parseGroupId, parseMember } from './format';
 import type { Applicant, LeafIdentity, Mls, MlsEpoch, PendingCommit } from './mls';
 import { isWeaker } from './status';
+import { isRecorder } from './status';
 import type { AlarmKind, GroupMember, MembershipChange, Pin } from './status';
 
 const maxLeaves = 1 << 12; // what a KID can name
@@ -205,9 +206,9 @@ export function changesBetween(before: Epoch | null, after: Epoch, restarted: bo
   };
   return [
     ...(restarted ? [{ at, kind: 'restarted' as const, name: '' }] : []),
-    ...onlyIn(before, after).map(({ name, connector }) => ({ at, kind: 'removed' as const, name, ...(connector && { connector: true }) })),
-    ...onlyIn(after, before).map(({ name, participant, connector }) => ({
-      at, kind: 'added' as const, name, ...(!listed(participant) && { unlisted: true }), ...(connector && { connector: true }),
+    ...onlyIn(before, after).map((member) => ({ at, kind: 'removed' as const, name: member.name, ...(isRecorder(member) && { connector: true }) })),
+    ...onlyIn(after, before).map((member) => ({
+      at, kind: 'added' as const, name: member.name, ...(!listed(member.participant) && { unlisted: true }), ...(isRecorder(member) && { connector: true }),
     })),
   ];
 }

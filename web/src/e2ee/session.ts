@@ -21,8 +21,9 @@ import type { Epoch } from './membership';
 import { Messages } from './messages';
 import type { Mls } from './mls';
 import { RosterWatch } from './rosterwatch';
-import { isWeaker, pinOfPolicy } from './status';
+import { isTelephone, isWeaker, pinOfPolicy } from './status';
 import type { Alarm, EncryptionUpdate, GroupMember, Pin } from './status';
+import { TelephoneConsents } from './telephones';
 import { TextChannel } from './textchannel';
 import { Transitions } from './transitions';
 
@@ -53,7 +54,8 @@ const historyKey = (mls: Epoch['mls']) => mls.exportSecret('sotto chat history 1
 export class EncryptionSession {
   readonly frames: FrameCrypto;
   readonly text: TextChannel;
-  readonly consent: ConnectorConsent;
+  readonly consent: ConnectorConsent; // to a recorder
+  readonly telephones: TelephoneConsents;
   private readonly store: Store<State, Action>;
   private readonly hooks: SessionHooks;
   private readonly membership: Membership;
@@ -74,6 +76,7 @@ export class EncryptionSession {
     this.store = store;
     this.hooks = hooks;
     this.consent = new ConnectorConsent(participant);
+    this.telephones = new TelephoneConsents(participant);
     this.frames = capability.createFrames({ report: (slots) => this.checkFrames(slots), failed: hooks.failed });
     this.transitions = new Transitions(this.frames, () => this.publish());
     this.identities = new Identities(hooks.identity, room, () => this.enqueue(async () => {})); // the queue publishes the status
@@ -111,8 +114,13 @@ export class EncryptionSession {
   /** Takes every event of the session, after the store has. */
   handle(e: ServerEvent): void {
     switch (e.type) {
+      case 'call':
+        if (e.state !== 'ringing' && e.state !== 'answered') this.telephones.cancel(e.call);
+        return;
       case 'left':
-        this.enqueue(async () => this.consent.noteLeft(e.participant)); // after the tasks before it
+        this.enqueue(async () => { // after the tasks before it
+          for (const consent of [this.consent, this.telephones]) consent.noteLeft(e.participant);
+        });
         if (e.reason !== 'moved') this.rosterWatch.noteDeparture(e.participant, performance.now());
         return this.noteRoster();
       case 'joined': case 'updated': case 'moved': case 'breakouts':
@@ -204,7 +212,7 @@ export class EncryptionSession {
     let kind: Alarm['kind'] | null = null;
     if (!this.rosterWatch.accountsFor(member, now)) kind = 'hidden';
     else if (member.connector && this.pin === 'zero-trust') kind = 'downgrade';
-    else if (member.connector && !this.consent.admit(member, now)) kind = 'connector';
+    else if (member.connector && !(isTelephone(member) ? this.telephones : this.consent).admit(member, now)) kind = 'connector';
     if (kind) this.alarm({ kind, name: member.name });
     return !kind;
   }

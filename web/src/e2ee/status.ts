@@ -48,6 +48,8 @@ export interface GroupMember {
     readonly admittedBy: string;
     /** Its public key, as `sotto kms services list` prints it. */
     readonly key: string;
+    /** Present if it is a telephone: the ID of the knock or call that the host agreed to. */
+    readonly admission?: string;
   };
 }
 
@@ -59,7 +61,7 @@ export interface MembershipChange {
   readonly name: string;
   /** The member was added without being in the participant list, as one in a breakout room is. */
   readonly unlisted?: boolean;
-  /** The member is a connector. */
+  /** The member is a connector other than a telephone. */
   readonly connector?: boolean;
 }
 
@@ -110,6 +112,11 @@ export interface EncryptionStatus {
 export const initialEncryption: EncryptionStatus = {
   mode: 'starting', policy: 'preferred', pin: '', causes: [], epoch: 0, code: '', members: [], identityService: null, paused: false, log: [], alarms: [],
 };
+
+export const isTelephone = ({ connector }: GroupMember): boolean => connector?.admission !== undefined;
+
+/** True for every connector but a telephone. */
+export const isRecorder = (member: GroupMember): boolean => member.connector !== undefined && !isTelephone(member);
 
 /** A participant's entry in the group, while the meeting is end-to-end encrypted. */
 export function memberOf({ mode, members }: EncryptionStatus, participant: string): GroupMember | undefined {

@@ -2,7 +2,7 @@
 
 import type { App } from '../app';
 import { duration, raw, span, t } from '../i18n';
-import { evenly, seats } from '../state';
+import { evenly, isPerson, seats } from '../state';
 import type { State } from '../state';
 import type { Breakout } from '../wire';
 import { dialog } from './dialog';
@@ -52,7 +52,7 @@ export function breakoutsView(app: App): View {
   minutes.value = '10';
   const open = () => {
     const { people, me } = app.state;
-    const others = people.filter((p) => p.id !== me && !p.broadcast && !p.connector).map((p) => p.id);
+    const others = people.filter((p) => p.id !== me && isPerson(p)).map((p) => p.id);
     const rooms = Math.min(mostRooms, Math.max(1, Math.ceil(others.length / mostInOne), Math.floor(Number(count.value) || 1)));
     const plans = evenly(others, rooms).map((participants, i) => ({ name: t('breakout.name', { number: i + 1 }), participants }));
     void app.openBreakouts(plans, Number(minutes.value));

@@ -2,12 +2,14 @@
 
 import type { App } from '../app';
 import { raw, t } from '../i18n';
+import { isPerson } from '../state';
 import type { State } from '../state';
 import type { Knocker } from '../wire';
 import { h, setChildren, setText } from './dom';
 import { icon } from './icons';
 import type { Entry } from './menu';
 import { avatar } from './parts';
+import { phoneAvatar } from './telephone';
 import type { View } from './view';
 
 /** Above the stage, as long as somebody waits. */
@@ -23,7 +25,9 @@ export function knockStrip(app: App): View {
       element.hidden = knocks.length === 0;
       const [first] = knocks;
       if (!first) return setText(words, raw(''));
-      setText(words, knocks.length === 1 ? t('notice.knocked', { name: first.name }) : t('door.many', { count: knocks.length }));
+      const callers = knocks.filter((k) => k.telephone).length;
+      if (knocks.length === 1) setText(words, t(callers ? 'phone.knocked' : 'notice.knocked', { name: first.name }));
+      else setText(words, t(callers ? 'phone.knocked.many' : 'door.many', { count: knocks.length, callers }));
       setText(admit, t(knocks.length === 1 ? 'door.admit' : 'door.admit.all'));
       look.hidden = panel === 'people';
     },
@@ -35,10 +39,11 @@ export function waitingList(app: App): View {
   const list = h('ul', { label: t('door.waiting') });
   const element = h('section', { class: 'waiting', hidden: true }, h('h3', {}, t('door.waiting')), list);
   const rows = new Map<string, HTMLElement>();
-  const row = ({ knock, name }: Knocker): HTMLElement => {
+  const row = ({ knock, name, telephone }: Knocker): HTMLElement => {
     const away = t('door.away', { name });
     return h('li', { class: 'person', data: { knock } },
-      avatar(name), h('div', { class: 'person-words' }, h('bdi', { class: 'person-name' }, raw(name))),
+      telephone ? phoneAvatar() : avatar(name),
+      h('div', { class: 'person-words' }, h('bdi', { class: 'person-name' }, raw(name)), !!telephone && h('span', { class: 'person-notes' }, t('phone.caller'))),
       h('button', { class: 'button small primary', type: 'button', data: { action: 'admit' }, label: t('door.admit.one', { name }), on: { click: () => void app.admit(knock) } }, t('door.admit')),
       h('button', { class: 'plain', type: 'button', data: { action: 'turn-away' }, label: away, title: away, on: { click: () => void app.turnAway(knock) } }, icon('close')));
   };
@@ -58,7 +63,7 @@ export function waitingList(app: App): View {
 
 /** What a host decides for everybody. */
 export function hostEntries(app: App, { door, people, me }: State): Entry[] {
-  const others = people.filter((p) => p.id !== me && !p.broadcast && !p.connector);
+  const others = people.filter((p) => p.id !== me && isPerson(p));
   const entries: Entry[] = [
     { head: t('door.title') },
     { action: 'lobby', glyph: 'people', label: t('door.lobby'), checked: door.lobby, toggle: true, run: () => void app.setDoor({ lobby: !door.lobby }) },

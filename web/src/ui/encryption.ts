@@ -1,6 +1,7 @@
 // The lock on the stage, and the banners about a fallback and about alarms.
 
 import type { App } from '../app';
+import { isRecorder, isTelephone } from '../e2ee/status';
 import type { EncryptionStatus } from '../e2ee/status';
 import { raw, t } from '../i18n';
 import type { Text } from '../i18n';
@@ -18,7 +19,15 @@ export function summarize({ mode, alarms, paused, members }: EncryptionStatus): 
   let protection: Protection = mode === 'unsupported' ? 'fallback' : mode;
   if (mode === 'encrypted' && members.some((member) => member.connector)) protection = 'connector';
   if (alarms.length > 0 || paused) protection = 'alarm';
-  return { protection, glyph: glyphs[protection], title: t(`e2ee.state.${protection}`) };
+  const callers = members.some(isRecorder) ? 'connectors' : 'telephone';
+  return { protection, glyph: glyphs[protection], title: t(`e2ee.state.${protection === 'connector' && members.some(isTelephone) ? callers : protection}`) };
+}
+
+/** What the state means. */
+export function explain(status: EncryptionStatus): Text[] {
+  const { protection } = summarize(status);
+  if (protection !== 'connector') return [t(`e2ee.explain.${protection}`)];
+  return [...(status.members.some(isRecorder) ? [t('e2ee.explain.connector')] : []), ...(status.members.some(isTelephone) ? [t('e2ee.explain.telephone')] : [])];
 }
 
 /** Why the meeting is not end-to-end encrypted, one sentence a cause. */
@@ -39,8 +48,8 @@ export function lockButton(app: App): View {
     element,
     update({ encryption }) {
       const { protection, glyph, title } = summarize(encryption);
-      if (protection === drawn) return;
-      drawn = protection;
+      if (title === drawn) return;
+      drawn = title;
       element.dataset['protection'] = protection;
       element.replaceChildren(icon(glyph));
       setAttribute(element, 'title', title);

@@ -2,7 +2,7 @@
 // changes, and for hosts the room's policy.
 
 import type { App } from '../app';
-import { displayName, isWeaker, pinOf } from '../e2ee/status';
+import { displayName, isRecorder, isTelephone, isWeaker, pinOf } from '../e2ee/status';
 import type { GroupMember } from '../e2ee/status';
 import { failureOf } from '../api';
 import { clock, raw, t } from '../i18n';
@@ -10,7 +10,7 @@ import type { Text } from '../i18n';
 import type { State } from '../state';
 import { dialog } from './dialog';
 import { h, setText } from './dom';
-import { describeAlarms, describeCauses, summarize } from './encryption';
+import { describeAlarms, describeCauses, explain, summarize } from './encryption';
 import { icon } from './icons';
 import { IdentityBadge, describeService, identityOf } from './identity';
 import type { View } from './view';
@@ -43,10 +43,10 @@ export function encryptionDialog(app: App): View {
     verdict.replaceChildren(icon(glyph), h('span', {}, title));
     reasons.replaceChildren(...[...describeAlarms(encryption), ...describeCauses(encryption)].map((text) => h('li', {}, h('bdi', {}, text))));
     reasons.hidden = reasons.childElementCount === 0;
-    setText(explanation, t(`e2ee.explain.${protection}`));
+    setText(explanation, raw(explain(encryption).join(' ')));
     group.hidden = encryption.mode !== 'encrypted' || encryption.code === '';
     code.replaceChildren(...encryption.code.split(' ').map((digits) => h('span', {}, raw(`${digits} `))));
-    members.replaceChildren(...encryption.members.map((member) => (member.connector ? connectorRow(s, member.participant, member.connector) : memberRow(s, member))));
+    members.replaceChildren(...encryption.members.map((member) => (member.connector ? connectorRow(s, member, member.connector) : memberRow(s, member))));
     service.replaceChildren(...describeService(encryption).map((text) => h('span', {}, text)));
     service.hidden = service.childElementCount === 0;
     log.replaceChildren(...[...encryption.log].reverse().map(({ at, kind, name, connector }) =>
@@ -84,9 +84,13 @@ function memberRow(s: State, member: GroupMember): HTMLElement {
     h('bdi', {}, raw(displayName(member, listed?.name ?? name))), badge.element, notes !== '' && h('bdi', { class: 'help' }, raw(notes)));
 }
 
-function connectorRow({ encryption }: State, participant: string, { admittedBy, key }: NonNullable<GroupMember['connector']>): HTMLElement {
+function connectorRow({ encryption }: State, connector: GroupMember, { admittedBy, key }: NonNullable<GroupMember['connector']>): HTMLElement {
+  const { participant, name } = connector;
   const host = encryption.members.find((member) => member.participant === admittedBy);
   const by = host ? t('connector.admittedBy', { name: displayName(host, host.name) }) : t('connector.admittedByAbsent');
+  if (isTelephone(connector)) {
+    return h('li', { class: 'connector', data: { participant } }, h('bdi', {}, raw(name)), h('bdi', { class: 'help' }, t('phone.gateway'), raw(' · '), by));
+  }
   return h('li', { class: 'connector', data: { participant } },
     h('span', {}, t('connector.recorder')), h('bdi', { class: 'help' }, by), h('span', { class: 'help connector-key' }, t('connector.key', { key })));
 }
@@ -111,7 +115,7 @@ function policyForm(app: App): View {
       element.hidden = role !== 'host';
       if (current !== (pin || policy)) select.value = current = pin || policy;
       const blocked = mode === 'unsupported' || causes.some((cause) => cause.kind !== 'policy');
-      const excluded = members.some((member) => member.connector) ? ['off', 'zero-trust'] : [];
+      const excluded = members.some(isRecorder) ? ['off', 'zero-trust'] : members.some(isTelephone) ? ['zero-trust'] : [];
       for (const option of options) option.disabled = isWeaker(pinOf(option.value), pin) || (blocked && pinOf(option.value) !== '') || excluded.includes(option.value);
       apply.disabled = select.value === current;
       setText(help, t(`e2ee.policy.${select.value as Choice}.help`));

@@ -41,7 +41,7 @@ export function leaveDialog(app: App): View {
       if (open && !frame.element.open) problem.say(null);
       const others = open ? listOthers(s) : [];
       // In join order, so the participant who has been present longest is the default.
-      const candidates = others.some((p) => p.role === 'host') || s.role !== 'host' ? [] : others.filter((p) => p.role === 'participant' && p.connected);
+      const candidates = others.some((p) => p.role === 'host') || s.role !== 'host' ? [] : others.filter((p) => p.role === 'participant' && p.connected && !p.telephone);
       const key = JSON.stringify(candidates.map((p) => [p.id, p.name]));
       if (key !== drawn) {
         const chosen = field.hidden || drawn === '' ? null : successor.value;

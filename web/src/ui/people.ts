@@ -6,7 +6,7 @@ import { displayName, memberOf } from '../e2ee/status';
 import { countPeople, raw, t } from '../i18n';
 import type { Text } from '../i18n';
 import { hostToken } from '../settings';
-import { isOutside, seats } from '../state';
+import { isOutside, isPerson, seats } from '../state';
 import type { State } from '../state';
 import type { Participant } from '../wire';
 import { waitingList } from './door';
@@ -17,6 +17,7 @@ import { menuFor } from './menu';
 import type { Entry } from './menu';
 import { avatar, panelHead } from './parts';
 import { personEntries } from './person';
+import { callList, phoneAvatar, phoneButton } from './telephone';
 import type { View } from './view';
 
 const searchFrom = 8; // people that one can overlook
@@ -29,23 +30,25 @@ export function peopleView(app: App): View {
   const searching = h('div', { class: 'search' }, icon('search'), search);
   const none = h('p', { class: 'help nobody', role: 'status', hidden: true }, t('people.nobody'));
   const waiting = waitingList(app);
+  const calls = callList(app);
+  const phone = phoneButton(app);
   const list = h('ul', { class: 'people', label: t('people.title') });
   const element = h('aside', { class: 'panel', label: t('people.title') },
-    head, waiting.element, searching, none, list,
+    head, waiting.element, calls.element, searching, none, list,
     h('footer', { class: 'inviting' },
       h('button', { class: 'button wide', type: 'button', data: { action: 'invite' }, on: { click: () => void app.meetings.copyLink() } },
         icon('link'), h('span', {}, t('people.invite'))),
-      more, menuFor(more, t('people.invite.more'), () => waysIn(app))));
+      phone.element, more, menuFor(more, t('people.invite.more'), () => waysIn(app))));
   const rows = new Map<string, Row>();
 
   const draw = (s: State) => {
-    waiting.update(s);
+    for (const view of [waiting, calls, phone]) view.update(s);
     setText(title, countPeople(seats(s).length));
     more.hidden = s.role !== 'host' || waysIn(app).length === 0;
     searching.hidden = s.people.length < searchFrom && !search.value;
     const wanted = search.value.trim().toLowerCase();
     // Raised hands in the order of speaking, oneself, the others as they came.
-    const rank = (p: Participant) => (p.hand ? -1 : p.id === s.me ? 0 : p.broadcast || p.connector ? 2 : 1);
+    const rank = (p: Participant) => (p.hand ? -1 : p.id === s.me ? 0 : isPerson(p) ? 1 : 2);
     const order = (a: Participant, b: Participant) => rank(a) - rank(b) || (a.hand ?? 0) - (b.hand ?? 0);
     const named = s.people.map((p) => ({ ...p, name: displayName(memberOf(s.encryption, p.id), p.name) }));
     const found = named.filter((p) => p.name.toLowerCase().includes(wanted)).sort(order);
@@ -54,7 +57,7 @@ export function peopleView(app: App): View {
     for (const id of rows.keys()) if (!ids.has(id)) rows.delete(id);
     setChildren(list, found.map((p) => {
       const known = rows.get(p.id);
-      const row = known?.name === p.name ? known : p.broadcast ? viewers(app, p) : p.connector ? connector(app, p) : person(app, p);
+      const row = known?.name === p.name ? known : p.broadcast ? viewers(app, p) : isPerson(p) ? person(app, p) : connector(app, p);
       rows.set(p.id, row);
       row.update(s, p);
       return row.element;
@@ -78,7 +81,7 @@ function waysIn(app: App): Entry[] {
 
 interface Row { name: string; element: HTMLElement; update(s: State, p: Participant): void }
 
-function person(app: App, { id, name }: Participant): Row {
+function person(app: App, { id, name, telephone }: Participant): Row {
   const title = h('bdi', { class: 'person-name' });
   const badge = new IdentityBadge();
   const account = h('bdi', { class: 'person-account' });
@@ -88,7 +91,7 @@ function person(app: App, { id, name }: Participant): Row {
   const sound = h('span', { class: 'person-mic' });
   const more = h('button', { class: 'plain', type: 'button', label: t('person.more', { name }), data: { action: 'person' } }, icon('more'));
   const line = h('div', { class: 'person' },
-    avatar(name), h('div', { class: 'person-words' }, h('span', { class: 'person-title' }, title, badge.element), account, notes),
+    telephone ? phoneAvatar() : avatar(name), h('div', { class: 'person-words' }, h('span', { class: 'person-title' }, title, badge.element), account, notes),
     hand, mute, sound, more, menuFor(more, raw(name), () => personEntries(app, id)));
   const ask = question(app, id, t('person.remove'), t('people.remove.ask', { name }), t('people.remove.yes'));
   let drawn = '';
@@ -103,7 +106,8 @@ function person(app: App, { id, name }: Participant): Row {
         identity?.mismatch,
         p.role === 'host' && t('meeting.host'),
         p.role === 'captioner' && t('captions.title'),
-        !identity && isOutside(s, p) && (p.domain || t('people.guest')),
+        p.telephone && t('phone.caller'),
+        !identity && !p.telephone && isOutside(s, p) && (p.domain || t('people.guest')),
         !identity?.email.endsWith(`@${identity.organization}`) && identity?.organization,
         p.spotlight && t('meeting.spotlight'),
         !p.connected && !self && t('meeting.away'),

@@ -3,6 +3,7 @@
 import type { App } from '../app';
 import { t } from '../i18n';
 import type { Key } from '../i18n';
+import { isPerson } from '../state';
 import type { State } from '../state';
 import type { Icon } from './icons';
 import type { Entry } from './menu';
@@ -15,7 +16,7 @@ export function personEntries(app: App, participant: string, kind: 'person' | 's
   const p = s.people.find((one) => one.id === participant);
   if (!p) return [];
   if (p.id === s.me) return selfEntries(app, s);
-  if (p.connector) return connectorEntries(app, s);
+  if (p.connector && !isPerson(p)) return connectorEntries(app, s);
   const key = kind === 'screen' ? `${p.id}/screen` : p.id;
   const pinned = s.pinned === key;
   const entries: Entry[] = [{ action: 'pin', glyph: 'pin', label: t(pinned ? 'person.unpin' : 'person.pin'), run: () => app.pin(key) }];
@@ -30,8 +31,10 @@ export function personEntries(app: App, participant: string, kind: 'person' | 's
   const host = (action: Parameters<App['moderate']>[0], glyph: Icon, label: Key): Entry => ({ action, glyph, label: t(label), run: () => void app.moderate(action, p.id) });
   if (p.hand) entries.push(host('lower-hand', 'hand', 'person.hand'));
   entries.push(p.spotlight ? host('unspotlight', 'star', 'person.unspotlight') : host('spotlight', 'star', 'person.spotlight'));
-  entries.push(p.quiet ? host('unquiet', 'chat', 'person.unquiet') : host('quiet', 'chat', 'person.quiet'));
-  entries.push(p.role === 'host' ? host('make-participant', 'crown', 'person.noHost') : host('make-host', 'crown', 'person.host'));
+  if (!p.telephone) {
+    entries.push(p.quiet ? host('unquiet', 'chat', 'person.unquiet') : host('quiet', 'chat', 'person.quiet'));
+    entries.push(p.role === 'host' ? host('make-participant', 'crown', 'person.noHost') : host('make-host', 'crown', 'person.host'));
+  }
   entries.push(null, { action: 'remove', glyph: 'remove', danger: true, label: t('person.remove'), run: () => app.askToRemove(p.id) });
   return entries;
 }

@@ -10,6 +10,7 @@ import { h, setAttribute, setText } from './dom';
 import { icon } from './icons';
 import { avatar, deviceChoice, pageHead, problemBox, speakerTest } from './parts';
 import { keepPortraitWhole, showTrack } from './picture';
+import { dialInButton } from './telephone';
 import type { View } from './view';
 
 export function previewView(app: App): View {
@@ -47,6 +48,7 @@ export function previewView(app: App): View {
     if (app.state.problem === 'name') name.focus(); // once: from there on people go where they like
   };
   const code = h('p', { class: 'code' });
+  const dialIn = dialInButton(app);
   const title = h('h2', { class: 'meeting-title' });
   const date = h('span');
   const series = h('span', { class: 'series' });
@@ -62,7 +64,8 @@ export function previewView(app: App): View {
           title, when, code),
         nameField, as,
         problem.element, waiting, join, giveUp,
-        h('button', { class: 'button', type: 'button', data: { action: 'copy' }, on: { click: () => void app.meetings.copyLink() } }, icon('link'), h('span', {}, t('people.invite')))),
+        h('button', { class: 'button', type: 'button', data: { action: 'copy' }, on: { click: () => void app.meetings.copyLink() } }, icon('link'), h('span', {}, t('people.invite'))),
+        dialIn.element),
       h('section', { class: 'preview-devices', label: t('settings.devices') },
         deviceProblem.element,
         h('div', { class: 'device-row' }, ...devices.map((d) => d.element)),
@@ -85,6 +88,7 @@ export function previewView(app: App): View {
   return {
     element,
     update(s) {
+      dialIn.update(s);
       setText(code, t('pre.room', { room: s.code || s.room }));
       const time = s.scheduled ?? s.when;
       title.hidden = s.scheduled === null;

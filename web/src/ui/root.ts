@@ -18,6 +18,7 @@ import { scheduleView } from './schedule';
 import { settingsView } from './settings';
 import { startView } from './start';
 import { streamView } from './stream';
+import { phoneDialog } from './telephone';
 import type { View } from './view';
 
 const screens: Record<State['screen'], (app: App) => View> = {
@@ -43,7 +44,7 @@ export function mount(app: App, body: HTMLElement): void {
       document.documentElement.lang = language();
       screen = screens[s.screen](app);
       dialogs = [settingsView(app), networkView(app), breakoutsView(app), scheduleView(app), encryptionDialog(app), leaveDialog(app),
-        recordingsView(app), streamView(app)];
+        recordingsView(app), streamView(app), phoneDialog(app)];
       body.prepend(screen.element, ...dialogs.map((view) => view.element));
     }
     screen?.update(s);

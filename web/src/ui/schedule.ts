@@ -9,6 +9,7 @@ import { linkOf, pathOf } from '../route';
 import { formatLocalTime } from '../schedule';
 import { forgetPlan } from '../settings';
 import type { Plan, State } from '../state';
+import { describeDialIn } from '../telephone';
 import { dialog } from './dialog';
 import { h, setText } from './dom';
 import { icon } from './icons';
@@ -126,7 +127,8 @@ function invitation(app: App, plan: Plan): HTMLElement[] {
       h('div', {}, h('h3', {}, raw(plan.title)), h('p', {}, period(plan)),
         plan.series ? h('p', { class: 'series' }, describeSeries(plan.series)) : null,
         h('p', { class: 'code' }, raw(linkOf(plan.room, timeInLink(plan)))),
-        plan.code !== '' && h('p', { class: 'code' }, t('people.code', { code: plan.code })))),
+        plan.code !== '' && h('p', { class: 'code' }, t('people.code', { code: plan.code })),
+        ...describeDialIn(app.state.dialIn, plan.code).map((line) => h('p', { class: 'code' }, line)))),
     h('div', { class: 'pair' },
       h('button', { class: 'button primary', type: 'button', data: { action: 'copy-invitation' }, on: { click: () => void app.meetings.copyInvitation(plan) } }, icon('link'), h('span', {}, t('plan.copy'))),
       file),

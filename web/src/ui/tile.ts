@@ -12,6 +12,7 @@ import { menuFor } from './menu';
 import { avatar } from './parts';
 import { personEntries } from './person';
 import { Picture, keepPortraitWhole } from './picture';
+import { phoneAvatar } from './telephone';
 
 export class TileView {
   readonly element: HTMLElement;
@@ -85,7 +86,7 @@ export class TileView {
     this.away.hidden = tile.connected;
     if (this.faceOf !== tile.name) {
       this.faceOf = tile.name;
-      this.face.replaceChildren(tile.kind === 'screen' ? icon('screen') : tile.connector ? icon('record') : avatar(tile.name));
+      this.face.replaceChildren(tile.kind === 'screen' ? icon('screen') : tile.connector ? icon('record') : tile.telephone ? phoneAvatar() : avatar(tile.name));
     }
     this.picture.show(tile.video, track);
   }

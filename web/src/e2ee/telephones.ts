@@ -1,0 +1,38 @@
+// The user's consent to the connectors of telephones (docs/reference/e2ee-protocol.md#telephones).
+
+import { ConnectorConsent } from './connectors';
+import type { GroupMember } from './status';
+
+/** How long after the user's action the node may name the telephone's connector. */
+export const consentLifetimeMs = { admit: 60_000, dial: 180_000 } as const;
+
+/** One consent for each knock that the user admitted and each call that the user placed. */
+export class TelephoneConsents {
+  private readonly self: string;
+  private readonly consents = new Map<string, ConnectorConsent>();
+
+  constructor(self: string) {
+    this.self = self;
+  }
+
+  grant(admission: string, now: number, lifetimeMs: number): void {
+    if (this.consents.has(admission)) return; // a second click must not admit a second connector
+    const consent = new ConnectorConsent(this.self);
+    consent.grant(now, lifetimeMs);
+    this.consents.set(admission, consent);
+  }
+
+  /** The request or the call has failed. */
+  cancel(admission: string): void {
+    if (this.consents.get(admission)?.isClaimed === false) this.consents.delete(admission);
+  }
+
+  noteLeft(participant: string): void {
+    for (const consent of this.consents.values()) consent.noteLeft(participant);
+  }
+
+  /** Reports whether a telephone's connector may be added. */
+  admit(member: GroupMember, now: number): boolean {
+    return this.consents.get(member.connector?.admission ?? '')?.admit(member, now) ?? false;
+  }
+}
