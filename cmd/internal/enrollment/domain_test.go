@@ -1,0 +1,28 @@
+package enrollment_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
+)
+
+func TestUnusedServiceChangesItsDomainAndBack(t *testing.T) {
+	forEachService(t, func(t *testing.T, first node) {
+		certificate := filepath.Join(string(first.Service), "certificate.pem")
+		original := first.readFiles()[certificate]
+
+		renamed := first
+		renamed.Domain = "example.net"
+		first.refuse("join", func() error { return renamed.await(enrollment.JoinedNode) })
+		succeed(t, renamed.serve())
+		if renamed.readFiles()[certificate] == original {
+			t.Error("the new domain has the certificate of the old one")
+		}
+
+		succeed(t, first.serve())
+		if first.readFiles()[certificate] != original {
+			t.Error("the original certificate was not restored")
+		}
+	})
+}
