@@ -60,7 +60,7 @@ func (l location) runServer(env environment, serve func(appliance.Options) error
 // the appliance does that for its children.
 func printError(env environment, command string, err error) {
 	_, isJSON := errors.AsType[jsonLogError](err)
-	isServer := strings.HasSuffix(command, "serve") || command == "turn" || command == "sip"
+	isServer := strings.HasSuffix(command, "serve") || command == "turn" || strings.HasPrefix(command, "unit ")
 	if !isJSON && (!isServer || !service.WantsJSON() || run.Supervised()) {
 		fmt.Fprintf(env.err, "sotto: %v\n", err)
 		return

@@ -3,13 +3,14 @@ package main
 import (
 	"cmp"
 	"context"
+	"log/slog"
 
+	"github.com/sotto-edge/sotto/cmd/internal/appliance"
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/cmd/internal/sipserver"
 	"github.com/sotto-edge/sotto/control/config"
-	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -36,22 +37,20 @@ type sipServe struct{ sipLocation }
 
 // Run serves until SIGINT or SIGTERM.
 func (c sipServe) Run(env environment) error {
-	cfg, dir, err := c.load(env)
-	if err != nil {
-		return err
-	}
-	log, logs := obs.NewLogger(env.err)
-	if err := logs.Set(cfg.Log.Format, cfg.Log.Level); err != nil {
-		return err
-	}
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	if err := seal.Harden(); err != nil { // the process holds the keys of encrypted meetings
-		return err
-	}
-	return sipserver.Run(ctx, sipserver.Config{
-		Dir: dir, Backups: backups.ScheduleOf(cfg.Backup), Version: version, Stdout: env.out, Log: log,
-	}, cfg.SIP)
+	return location(c.sipLocation).runServer(env, func(opts appliance.Options) error {
+		if err := seal.Harden(); err != nil { // the process holds the keys of encrypted meetings
+			return err
+		}
+		gateway := sipserver.Config{
+			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
+		}
+		if opts.Config.Log.Format != "json" {
+			gateway.Stdout = env.out // for the banner
+		}
+		return sipserver.Run(ctx, gateway, opts.Config.SIP)
+	})
 }
 
 type sipChild struct {

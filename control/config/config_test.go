@@ -181,7 +181,7 @@ func TestRefusedFiles(t *testing.T) {
 		},
 		{
 			"webhooks", "[webhooks]\nurls = [\"https://a.example/x?y=1\", \"http://localhost:1/\", \"http://a.example/\", \"a.example\"]\n",
-			[]string{`f.toml:2: webhooks.urls: "http://a.example/": want https`, `f.toml:2: webhooks.urls: "a.example": want https`},
+			[]string{`f.toml:2: webhooks.urls: entry 3: want https`, `f.toml:2: webhooks.urls: entry 4: want https`},
 		},
 		{
 			"backups without a place", "[backup]\nkeys = [\"age1wrong\"]\nkeep_days = 0\n",

@@ -7,6 +7,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -91,7 +92,7 @@ func newReport(file string, document []byte, environ []string) *Report {
 	d.decodeEnvironment(environ)
 	r.warnAboutValues()
 	normalize(&r.Config)
-	r.Refuse(r.Config.validate()...)
+	r.Refuse(maskSecrets(r.Config, r.Config.validate())...)
 	if len(r.Problems) == 0 { // the sections assume validated values
 		for s := range sections(&r.Config) {
 			if w, ok := s.value.Interface().(interface{ Warnings() []Problem }); ok {
@@ -100,6 +101,30 @@ func newReport(file string, document []byte, environ []string) *Report {
 		}
 	}
 	return r
+}
+
+// maskSecrets replaces a secret that a problem quotes by its position in the key's value.
+func maskSecrets(c Config, problems []Problem) []Problem {
+	for i := range problems {
+		for e := range entries(c) {
+			if e.key != problems[i].Key {
+				continue
+			}
+			position := 0
+			visitStrings(e.value, e.tag, func(v reflect.Value, tag reflect.StructTag) {
+				if !isSecret(tag) || v.String() == "" {
+					return
+				}
+				position++
+				mask := `"********"`
+				if e.value.Kind() == reflect.Slice && isSecret(e.tag) {
+					mask = fmt.Sprintf("entry %d", position)
+				}
+				problems[i].What = strings.ReplaceAll(problems[i].What, strconv.Quote(v.String()), mask)
+			})
+		}
+	}
+	return problems
 }
 
 // Err returns the problems as an *Invalid, or nil if there are none.
