@@ -19,6 +19,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -55,6 +56,8 @@ type CA struct {
 	RootFile string
 	// Unavailable makes the CA answer every request with status 503.
 	Unavailable atomic.Bool
+	// RenewNow makes the renewal information (RFC 9773) of every certificate name a past window.
+	RenewNow atomic.Bool
 
 	requests, orders atomic.Int64
 }
@@ -85,6 +88,11 @@ func Start(t testing.TB, cfg Config) *CA {
 		c.requests.Add(1)
 		if c.Unavailable.Load() {
 			http.Error(w, "unavailable", http.StatusServiceUnavailable)
+			return
+		}
+		if c.RenewNow.Load() && strings.Contains(r.URL.Path, "/renewalInfo/") {
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, `{"suggestedWindow":{"start":"2020-01-01T00:00:00Z","end":"2020-01-02T00:00:00Z"}}`)
 			return
 		}
 		if r.URL.Path == "/order-plz" {
