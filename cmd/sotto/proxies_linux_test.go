@@ -65,6 +65,7 @@ func TestTrustedProxyNamesTheClient(t *testing.T) {
 			t.Errorf("admin request of %s: status %d, want %d", client, status, want)
 		}
 	}
+	proxy.do("POST", s.URL+"/api/v1/meetings", "{}", "X-Forwarded-For", "198.51.100.1")
 	if status, _ := proxy.do("POST", s.URL+"/api/v1/meetings", "{}"); status != http.StatusUnauthorized {
 		t.Errorf("the proxy has local access: status %d", status)
 	}

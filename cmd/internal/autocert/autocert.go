@@ -293,6 +293,9 @@ func (m *Manager) orderCertificate(ctx context.Context) error {
 		return errors.New("no challenge is possible: the CA must reach this server on port 443 or 80; see server.listen and server.http_listen")
 	}
 	m.log.Info("requesting a certificate", "name", m.cfg.Name, "directory", m.issuer.CA)
+	// Every second attempt does not name the certificate that it replaces (RFC 9773 §5): the CA refuses
+	// that if the account has changed, as it does with acme.email.
+	m.magic.DisableARI = m.consecutive%2 == 1
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	// If nothing is stored, this obtains a first certificate.

@@ -70,7 +70,7 @@ func (n *testNode) startCA(t *testing.T, cfg acmetest.Config) *acmetest.CA {
 func (n *testNode) start(t *testing.T, ca *acmetest.CA) {
 	n.cfg.ACME.Directory, n.cfg.ACME.CAFile = ca.Directory, ca.DirectoryRootFile
 	var err error
-	n.Manager, err = New(n.cfg, n.source, discard)
+	n.Manager, err = New(n.cfg, n.source, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	check(t, err)
 	server := &http.Server{Handler: n.Handler(http.NotFoundHandler()), ErrorLog: slog.NewLogLogger(discard.Handler(), 0)}
 	var running sync.WaitGroup
@@ -160,6 +160,7 @@ func TestEarlyRenewalOnRequestOfCA(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	ca := n.startCA(t, acmetest.Config{})
+	n.cfg.ACME.Email = "ann@example.org"
 	n.start(t, ca)
 	first := n.awaitCertificate(t, ca)
 	ca.RenewNow.Store(true)
@@ -169,6 +170,29 @@ func TestEarlyRenewalOnRequestOfCA(t *testing.T) {
 	check(t, restarted.refreshCertificate(t.Context()))
 	if bytes.Equal(n.awaitCertificate(t, ca), first) || ca.Orders() != 2 {
 		t.Errorf("want one renewal, got %d orders", ca.Orders())
+	}
+}
+
+func TestRenewalWithAnotherAccount(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	ca := n.startCA(t, acmetest.Config{})
+	n.cfg.ACME.Email = "ann@example.org"
+	n.start(t, ca)
+	first := n.awaitCertificate(t, ca)
+	ca.RenewNow.Store(true)
+	n.cfg.ACME.Email = "bob@example.org"
+	restarted, err := New(n.cfg, n.source, discard)
+	check(t, err)
+	refusal := restarted.refreshCertificate(t.Context())
+	if refusal == nil {
+		t.Fatal("the CA let an account replace the certificate of another")
+	}
+	restarted.recordFailure(refusal)
+	restarted.retryAt = time.Time{}
+	check(t, restarted.refreshCertificate(t.Context()))
+	if bytes.Equal(n.awaitCertificate(t, ca), first) {
+		t.Error("the certificate was not renewed")
 	}
 }
 

@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -64,10 +65,16 @@ acme = {directory = %q, ca_file = %q}`, name, ca.Directory, roots)))
 	}
 }
 
-// The client that a trusted proxy names is known to the node that a request is forwarded to.
+// The client that a trusted proxy names has one limit on wrong meeting codes at all nodes.
 func TestForwardedClientCrossesNodes(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	lab := startLoopbackLab(t, `server = {trusted_proxies = ["127.0.0.0/8"]}`)
+	eventually(t, func() error {
+		if readMetric(t, lab.Nodes[0], "sotto_cluster_directory_peers") != 1 {
+			return errors.New("n1 has no link to n2")
+		}
+		return nil
+	})
 	transport := &http.Transport{TLSClientConfig: lab.TLS, DisableKeepAlives: true}
 	post := func(n *clusterlab.Node, path, client, body string) int {
 		r := must(http.NewRequestWithContext(bounded(t), "POST", n.URL+path, strings.NewReader(body)))(t)
