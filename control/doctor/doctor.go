@@ -119,7 +119,7 @@ func Examine(cfg Config) []Line {
 	add("clock", clock(now, synchronised, clockErr))
 	add("data folder", dataFolder(cfg))
 	add("https port", tcpPort(cfg, cfg.Config.Server.Listen, "server.listen"))
-	add("admin port", tcpPort(cfg, cfg.Config.Server.AdminListen, "server.admin_listen"), adminScope(cfg.Config.Server.AdminListen))
+	add("admin port", tcpPort(cfg, cfg.Config.Server.AdminListen, "server.admin_listen"), adminScope(cfg.Config.Server))
 	add("local access", checkLoopbackTrust(cfg.Config.Server))
 	media, mediaErr := cfg.Machine.OpenMedia(cfg.Config.Media)
 	add("media port", mediaPort(cfg, media, mediaErr))
@@ -232,12 +232,13 @@ func portTrouble(addr, key, who string, err error) Line {
 
 // adminScope warns of an admin interface that strangers can reach; no line
 // otherwise.
-func adminScope(addr string) Line {
+func adminScope(s config.Server) Line {
+	addr := s.AdminListen
 	ap, err := netip.ParseAddrPort(addr)
-	if strings.HasPrefix(addr, "localhost:") || err == nil && (ap.Addr().IsLoopback() || ap.Addr().IsPrivate()) {
+	if len(s.AdminAllow) > 0 || strings.HasPrefix(addr, "localhost:") || err == nil && (ap.Addr().IsLoopback() || ap.Addr().IsPrivate()) {
 		return Line{}
 	}
-	return Line{Status: Warn, Found: addr + " may be reachable from other networks", Do: "keep server.admin_listen on loopback or a private network; metrics need no token"}
+	return Line{Status: Warn, Found: addr + " may be reachable from other networks", Do: "keep server.admin_listen on loopback or a private network, or set server.admin_allow; metrics need no token"}
 }
 
 // checkLoopbackTrust warns if requests from this host need no token, because a reverse proxy can
