@@ -146,6 +146,7 @@ func (b *Buffer) Read(out []int16) (active bool) {
 	}
 	active = len(b.pcm) > 0 || len(b.queue) > 0 || b.concealed < maxConcealedFrames*b.frame
 	if b.countBuffered() > overflowFrames*b.frame {
+		b.next = max(b.next, b.queue[0].position)
 		for len(b.queue) > 1 && b.countBuffered() > maxDelayFrames*b.frame {
 			b.discardPacket()
 		}
@@ -263,7 +264,8 @@ func (b *Buffer) reduceDelay() {
 func (b *Buffer) removeSamples(n int) { b.pcm = b.pcm[:copy(b.pcm, b.pcm[n:])] }
 
 func (b *Buffer) removePacket() {
-	removed, n := b.queue[0], copy(b.queue, b.queue[1:])
+	removed := b.queue[0]
+	n := copy(b.queue, b.queue[1:])
 	b.queue[n] = removed
 	b.queue = b.queue[:n]
 }
