@@ -41,6 +41,9 @@ fi
 
 if [ "${1:-}" = operations ]; then
   apt_packages+=(caddy) # reverse proxy recipe
+  apt_packages+=(debootstrap systemd-container skopeo openssh-client zsh fish) # the files of `make dist`
+  [ -x .tools/helm/bin/helm ] || micromamba create -q -y -p "$PWD/.tools/helm" -c conda-forge kubernetes-helm ||
+    echo "deps: helm needs micromamba and conda-forge; its tests are skipped" >&2
 fi
 
 if [ "${1:-}" = sip ]; then
@@ -101,6 +104,16 @@ fi
 
 if [ "${1:-}" = compare ]; then
   exit 0
+fi
+
+# A minimal system of this machine's Debian release, on which the package is installed.
+if [ "${1:-}" = operations ] && [ ! -d .tools/debian ]; then
+  release=$(. /etc/os-release && echo "$VERSION_CODENAME")
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' "Release: $release" | sed -n 1p)
+  rm -rf .tools/debian.new
+  mkdir -p .tools
+  debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates "$release" .tools/debian.new $mirror >/dev/null &&
+    mv .tools/debian.new .tools/debian || echo "deps: debootstrap failed; the tests of the package are skipped" >&2
 fi
 
 major=$(node -p 'process.versions.node.split(".")[0]')

@@ -46,6 +46,7 @@ type commands struct {
 	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
 
 	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
+	Kube          kubeCommand          `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
 	Completion    completionCommand    `cmd:"" help:"Print the completion script for a shell."`
 	CompleteWords completeWordsCommand `cmd:"" hidden:"" help:"Print the completions of a command line. The completion scripts use this."`
 	Man           manCommand           `cmd:"" help:"Print the manual page in roff format."`
@@ -125,7 +126,7 @@ func longFlags(args []string) []string {
 
 // location selects the configuration file and the data directory.
 type location struct {
-	Config string `help:"Configuration file (optional)." placeholder:"FILE"`
+	Config string `env:"SOTTO_CONFIG" help:"Configuration file (optional)." placeholder:"FILE"`
 	Data   string `help:"Data directory; overrides server.data_dir." placeholder:"DIR"`
 }
 

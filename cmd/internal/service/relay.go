@@ -42,12 +42,13 @@ func (e Endpoint) Relays(name, domain string, log *slog.Logger) (relays []Relay,
 		return nil, err
 	}
 	client, tlsConfig := &http.Client{}, (*tls.Config)(nil)
-	if e.RelayRoots != "" {
-		pool, err := certfile.LoadPool(e.RelayRoots)
-		if err != nil {
-			return nil, err
+	if e.RelayRoots != "" || e.RelayServerName != "" {
+		tlsConfig = &tls.Config{ServerName: e.RelayServerName}
+		if e.RelayRoots != "" {
+			if tlsConfig.RootCAs, err = certfile.LoadPool(e.RelayRoots); err != nil {
+				return nil, err
+			}
 		}
-		tlsConfig = &tls.Config{RootCAs: pool}
 		client.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig}
 	}
 	for base := range strings.SplitSeq(e.Relay, ",") {

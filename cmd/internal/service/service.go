@@ -6,10 +6,11 @@ import "errors"
 // Endpoint configures the certificate that identifies a service to clients, and the appliance
 // through which remote clients reach it.
 type Endpoint struct {
-	Cert, Key      string // PEM files; empty: a self-signed certificate
-	Relay          string // comma-separated URLs of the appliances to connect to; empty: none
-	RelayRoots     string // PEM file of the CAs trusted for the appliance; empty: the system's
-	RelayTokenFile string // token that authenticates the service to the appliance
+	Cert, Key       string // PEM files; empty: a self-signed certificate
+	Relay           string // comma-separated URLs of the appliances to connect to; empty: none
+	RelayRoots      string // PEM file of the CAs trusted for the appliance; empty: the system's
+	RelayServerName string // in the certificate of the appliance; empty: the host of each URL
+	RelayTokenFile  string // token that authenticates the service to the appliance
 }
 
 // Validate reports a missing option.
