@@ -33,8 +33,8 @@ func (in *ingress) decideACME(cfg config.Config, dir string) error {
 	return autocert.MarkProvisional(cfg, datadir.TLS(dir))
 }
 
-// startACME starts plain HTTP and the ACME client, whose state a cluster keeps in its database.
-func (a *appliance) startACME() error {
+// startApplianceACME starts plain HTTP and the ACME client, whose state a cluster keeps in its database.
+func startApplianceACME(a *appliance) error {
 	client := autocert.Config{Dir: acmeDir(a.dir)}
 	https := a.port.Addr().(*net.TCPAddr).AddrPort()
 	if a.cfg.ACME.Directory != "" || autocert.PublicPort(a.cfg.Server) == "443" { // RFC 8737 §3: public CAs connect to port 443
@@ -126,12 +126,12 @@ func (in *ingress) retryIssuance() {
 }
 
 // describeCertificate returns the banner's note on the certificate, or an empty string.
-func (a *appliance) describeCertificate() string {
-	switch status := a.cert.Status(); {
+func (in *ingress) describeCertificate(cert *tlscert.Source) string {
+	switch status := cert.Status(); {
 	case status.Origin != tlscert.OriginSelfSigned:
 		return ""
 	case status.ACME:
-		return "\n  Requesting a certificate for " + a.ingress.acmeName + ". Until it arrives, browsers show a warning.\n"
+		return "\n  Requesting a certificate for " + in.acmeName + ". Until it arrives, browsers show a warning.\n"
 	}
 	return "\n  The certificate is self-signed, so browsers show a warning on the first visit.\n"
 }

@@ -211,7 +211,7 @@ func (a *appliance) start(ctx context.Context) error {
 	}
 	openMessaging(a)
 	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.proxies.Handler(a.meetings.handler), a.ingress.timeouts, a.log)
-	if err := a.startACME(); err != nil {
+	if err := startApplianceACME(a); err != nil {
 		return err
 	}
 	adminPort, err := a.opts.Process.Sockets.Listen("admin", a.cfg.Server.AdminListen)

@@ -51,7 +51,7 @@ func (a *appliance) printBanner() {
 			fmt.Fprintf(&b, "  anyone could create meetings: set server.url to the public address.\n")
 		}
 	}
-	b.WriteString(a.describeCertificate())
+	b.WriteString(a.ingress.describeCertificate(a.cert))
 	fmt.Fprintf(&b, "  Run `sotto doctor` to check this machine. Press Ctrl-C to stop.\n\n")
 	fmt.Fprint(a.opts.Stdout, b.String())
 	a.logServing()
