@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/sip/bridge"
+	"github.com/sotto-edge/sotto/internal/sip/rtpleg"
 	"github.com/sotto-edge/sotto/internal/sip/ua"
 )
 
@@ -52,4 +54,6 @@ func (g *Gateway) Stats() Stats {
 func (g *Gateway) Expose(m *obs.Metrics) {
 	obs.Expose(m, "sotto_sip", func() (Stats, error) { return g.Stats(), nil })
 	obs.Expose(m, "sotto_sip", func() (ua.Stats, error) { return g.agent.Stats(), nil })
+	obs.Expose(m, "sotto_sip_rtp", func() (rtpleg.Counters, error) { return g.engine.Counters(), nil })
+	obs.Expose(m, "sotto_sip_bridge", func() (bridge.Counters, error) { return g.hub.Counters(), nil })
 }

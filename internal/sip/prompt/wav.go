@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+
+	"github.com/sotto-edge/sotto/internal/sip/codec"
 )
 
 // Limits of a WAV file.
@@ -105,32 +107,11 @@ func sampleDecoder(tag uint16, width int) func([]byte) float64 {
 	case tag == formatFloat && width == 8:
 		return func(b []byte) float64 { return math.Float64frombits(le.Uint64(b)) * 32768 }
 	case tag == formatMuLaw && width == 1:
-		return decodeMuLaw
+		return func(b []byte) float64 { return float64(codec.DecodePCMU(b[0])) }
 	case tag == formatALaw && width == 1:
-		return decodeALaw
+		return func(b []byte) float64 { return float64(codec.DecodePCMA(b[0])) }
 	}
 	return nil
-}
-
-func decodeMuLaw(b []byte) float64 {
-	code := int(^b[0])
-	magnitude := float64((code&15<<3+132)<<(code>>4&7) - 132)
-	if code&0x80 != 0 {
-		return -magnitude
-	}
-	return magnitude
-}
-
-func decodeALaw(b []byte) float64 {
-	code := int(b[0] ^ 0x55)
-	magnitude := code&15<<4 + 8
-	if segment := code >> 4 & 7; segment > 0 {
-		magnitude = (magnitude + 256) << (segment - 1)
-	}
-	if code&0x80 == 0 {
-		return -float64(magnitude)
-	}
-	return float64(magnitude)
 }
 
 func saturate(sample float64) int16 {
