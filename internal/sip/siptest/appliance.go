@@ -1,0 +1,155 @@
+package siptest
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/suite"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// Appliance is a running `sotto serve` with its SIP gateway.
+type Appliance struct {
+	*Process
+	URL, Admin string
+	// SIP is the gateway's host:port for UDP and TCP, and SIPTLS the one for TLS.
+	SIP, SIPTLS string
+	Certificate Certificate
+	Binary, Dir string
+
+	configFile string
+}
+
+// Meeting is a room with its code.
+type Meeting struct {
+	wire.Meeting
+	Code string // ten digits
+	URI  string // sip:CODE@host
+}
+
+const applianceConfig = `[media]
+port = 0
+[server]
+listen = "127.0.0.1:%d"
+admin_listen = "127.0.0.1:0"
+[kms]
+domain = ""
+[identity]
+domain = ""
+[sip]
+enabled = true
+listen = %q
+tls_listen = %q
+cert_file = %q
+key_file = %q
+`
+
+// StartAppliance starts the binary and waits until its gateway takes calls. The extra configuration
+// continues the [sip] table.
+func StartAppliance(t testing.TB, extra string) *Appliance {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "sotto-") // short enough for Unix sockets
+	check(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	port := FreePort(t)
+	a := &Appliance{
+		SIP: fmt.Sprintf("127.0.0.1:%d", port), SIPTLS: fmt.Sprintf("127.0.0.1:%d", port+1),
+		Certificate: NewCertificate(t), Binary: suite.Binary(t), Dir: dir,
+	}
+	config := fmt.Sprintf(applianceConfig, FreePort(t), a.SIP, a.SIPTLS, a.Certificate.CertFile, a.Certificate.KeyFile)
+	a.configFile = writeFile(t, t.TempDir(), "sotto.toml", config+extra)
+	a.Start(t)
+	return a
+}
+
+// Start starts the appliance again after Stop or Kill.
+func (a *Appliance) Start(t testing.TB) {
+	t.Helper()
+	a.Process = StartProcess(t, exec.Command(a.Binary, "serve", "-data", a.Dir, "-config", a.configFile))
+	a.AwaitOutput(t, "msg=serving")
+	node, err := os.ReadFile(filepath.Join(a.Dir, "node.json"))
+	check(t, err)
+	var addresses struct{ URL, Admin string }
+	check(t, json.Unmarshal(node, &addresses))
+	a.URL, a.Admin = addresses.URL, addresses.Admin
+	a.AwaitOutput(t, "connected to the appliance")
+}
+
+// NewMeeting creates a room and a code for it.
+func (a *Appliance) NewMeeting(t testing.TB) Meeting {
+	t.Helper()
+	room, err := client.OpenMeeting(t.Context(), a.URL, InsecureTLS(), "")
+	check(t, err)
+	var reply wire.CodeReply
+	check(t, json.Unmarshal(doRequest(t, http.MethodPost, a.URL+"/api/v1/meetings/"+room.Room+"/code", room.HostToken, nil), &reply))
+	code := strings.ReplaceAll(reply.Code, "-", "")
+	return Meeting{Meeting: room, Code: code, URI: "sip:" + code + "@" + a.SIP}
+}
+
+// CallAdmin sends a request to a path under /admin/v1/, and fails the test unless it succeeds. body
+// and reply are JSON values, and may be nil.
+func (a *Appliance) CallAdmin(t testing.TB, method, path string, body, reply any) {
+	t.Helper()
+	if text := doRequest(t, method, a.Admin+"/admin/v1/"+path, a.readAdminToken(t), body); reply != nil {
+		check(t, json.Unmarshal(text, reply))
+	}
+}
+
+// Metric returns the value of a metric without labels.
+func (a *Appliance) Metric(t testing.TB, name string) float64 {
+	t.Helper()
+	for line := range strings.Lines(string(doRequest(t, http.MethodGet, a.Admin+"/metrics", a.readAdminToken(t), nil))) {
+		if text, ok := strings.CutPrefix(line, name+" "); ok {
+			value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+			check(t, err)
+			return value
+		}
+	}
+	t.Fatalf("there is no metric %s", name)
+	return 0
+}
+
+func (a *Appliance) readAdminToken(t testing.TB) string {
+	t.Helper()
+	token, err := os.ReadFile(filepath.Join(a.Dir, "admin", "token"))
+	check(t, err)
+	return strings.TrimSpace(string(token))
+}
+
+// InsecureTLS accepts the self-signed certificates of the processes that a test starts.
+func InsecureTLS() *tls.Config { return &tls.Config{InsecureSkipVerify: true} }
+
+func doRequest(t testing.TB, method, url, bearer string, body any) []byte {
+	t.Helper()
+	var encoded []byte
+	if body != nil {
+		var err error
+		encoded, err = json.Marshal(body)
+		check(t, err)
+	}
+	request, err := http.NewRequestWithContext(t.Context(), method, url, bytes.NewReader(encoded))
+	check(t, err)
+	request.Header.Set("Authorization", "Bearer "+bearer)
+	request.Header.Set("Content-Type", "application/json")
+	httpClient := http.Client{Timeout: Timeout, Transport: &http.Transport{TLSClientConfig: InsecureTLS(), DisableKeepAlives: true}}
+	response, err := httpClient.Do(request)
+	check(t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	check(t, err)
+	if response.StatusCode >= 300 {
+		t.Fatalf("%s %s: %s: %s", method, url, response.Status, text)
+	}
+	return text
+}
