@@ -101,12 +101,10 @@ func TestACME(t *testing.T) {
 	visitor.http.Transport.(*http.Transport).TLSClientConfig = &tls.Config{RootCAs: ca.Roots}
 	waitFor(t, "a turns: URL", func() bool { return strings.Contains(visitor.fetchJoinReply(site, room), "turns:"+acmeName) })
 
-	for _, address := range []string{plain, https} {
-		request := must(http.NewRequestWithContext(t.Context(), "GET", fmt.Sprintf("http://%s:%d/m/room?a=b", acmeName, portOf(address)), nil))(t)
-		resp := must(newClient(t, dialAddress(address)).http.Transport.RoundTrip(request))(t)
-		if _ = resp.Body.Close(); resp.StatusCode != http.StatusPermanentRedirect || resp.Header.Get("Location") != site+"/m/room?a=b" {
-			t.Errorf("plain HTTP to %s: %s, Location %q", address, resp.Status, resp.Header.Get("Location"))
-		}
+	request := must(http.NewRequestWithContext(t.Context(), "GET", "http://"+acmeName+"/m/room?a=b", nil))(t)
+	resp := must(newClient(t, dialAddress(plain)).http.Transport.RoundTrip(request))(t)
+	if _ = resp.Body.Close(); resp.StatusCode != http.StatusPermanentRedirect || resp.Header.Get("Location") != site+"/m/room?a=b" {
+		t.Errorf("plain HTTP: %s, Location %q", resp.Status, resp.Header.Get("Location"))
 	}
 
 	s.stop()

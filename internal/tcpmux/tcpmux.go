@@ -73,8 +73,6 @@ type Config struct {
 	TLS *tls.Config
 	// TURN and ICE say what is spoken beside HTTPS. Other connections of these kinds are closed.
 	TURN, ICE bool
-	// PlainHTTP passes connections of kind Other to Web without TLS, so that its server can redirect them.
-	PlainHTTP bool
 	// Patience is how long a connection may take to show what it is [10 s], Most how many may be about to at a time [4096]. One address
 	// has no more of them than it leaves to others.
 	Patience time.Duration
@@ -93,7 +91,7 @@ type Stats struct {
 
 // Mux is one port. What it accepts comes out of its listeners.
 type Mux struct {
-	// Web's connections are *tls.Conn, or have their methods, except as Config.PlainHTTP says.
+	// Web's connections are *tls.Conn, or have their methods.
 	Web, TURN, TURNTLS, ICE net.Listener
 
 	under net.Listener
@@ -233,9 +231,6 @@ func (p *Mux) sort(c net.Conn) (net.Listener, net.Conn) {
 	case ICE:
 		return p.ICE, c
 	case Other:
-		if p.cfg.PlainHTTP {
-			return p.Web, c
-		}
 		return p.Web, tls.Server(c, p.cfg.TLS) // it will not shake hands, and who tries knows how to say so
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), p.cfg.Patience)

@@ -262,7 +262,7 @@ func listenHTTPS(sockets *upgrade.Sockets, cfg config.Config, cert *tlscert.Sour
 	if err != nil {
 		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
-	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP, PlainHTTP: true}), nil
+	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
 }
 
 func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) http.Handler {

@@ -15,7 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 )
 
-// markerFile, beside the self-signed certificate, tells a provisional one from one that an
+// markerFile, next to the self-signed certificate, tells a provisional one from one that an
 // installation has relied on and whose clients may pin it.
 const (
 	markerFile = "acme-allowed"

@@ -68,17 +68,12 @@ func OnMux(mux *tcpmux.Mux, cert *tlscert.Source, h http.Handler, timeouts *Time
 
 type connKey struct{}
 
-// withTLSState fills in Request.TLS when the TCP mux, not the HTTP server, terminated TLS. A request
-// without TLS never reaches h.
+// withTLSState fills in Request.TLS when the TCP mux, not the HTTP server, terminated TLS.
 func withTLSState(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(interface{ ConnectionState() tls.ConnectionState }); ok && r.TLS == nil {
 			state := c.ConnectionState()
 			r.TLS = &state
-		}
-		if r.TLS == nil {
-			redirectSamePort(w, r)
-			return
 		}
 		h.ServeHTTP(w, r)
 	})

@@ -22,21 +22,12 @@ func Redirect(baseURL string, httpsPort uint16) http.Handler {
 	})
 }
 
-// redirectSamePort answers plain HTTP on the HTTPS port.
-func redirectSamePort(w http.ResponseWriter, r *http.Request) {
-	var base string
-	if r.Host != "" && r.Header.Get("X-Forwarded-For") == "" { // a proxy that speaks plain HTTP would loop
-		base = "https://" + r.Host
-	}
-	redirectTo(base, w, r)
-}
-
 // redirectTo refuses API calls instead of redirecting them, so that a client which sends its
 // credentials in clear text does not appear to work.
 func redirectTo(base string, w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Connection", "close")
 	if base == "" || r.Method != http.MethodGet && r.Method != http.MethodHead || r.Header.Get("Authorization") != "" {
-		http.Error(w, "Client sent an HTTP request to an HTTPS server.", http.StatusBadRequest)
+		http.Error(w, "this server requires HTTPS", http.StatusBadRequest)
 		return
 	}
 	w.Header().Set("Location", base+"/"+strings.TrimPrefix(r.URL.RequestURI(), "/"))
