@@ -38,9 +38,11 @@ type Message struct {
 // request's source in the topmost Via (RFC 3581 §4) and adds tag to a To header that has none.
 func NewResponse(req *Message, source netip.AddrPort, status int, tag string) *Message {
 	res := &Message{Method: req.Method, Status: status, Phrase: StatusText(status)}
-	for i, value := range req.List("Via") {
+	for i, value := range req.Values("Via") {
 		if i == 0 && req.Via.Host != "" {
-			value = req.Via.withSource(source).String()
+			elements := splitUnquoted(value, ',')
+			elements[0] = req.Via.withSource(source).String()
+			value = strings.Join(elements, ",")
 		}
 		res.Add("Via", value)
 	}

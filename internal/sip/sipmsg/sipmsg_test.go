@@ -43,7 +43,7 @@ func TestNewResponse(t *testing.T) {
 	}
 	res := NewResponse(req, netip.MustParseAddrPort("[::1]:7"), 200, "9")
 	res.Add("Subject", "a\r\nb")
-	const want = "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;rport=7;received=::1\r\nVia: SIP/2.0/TCP g\r\nFrom: sip:f\r\n" +
+	const want = "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;rport=7;received=::1,SIP/2.0/TCP g\r\nFrom: sip:f\r\n" +
 		"To: sip:t;tag=9\r\nCall-ID: 1\r\nCSeq: 2 BYE\r\nSubject: a  b\r\nContent-Length: 0\r\n\r\n"
 	if diff := cmp.Diff(want, string(res.Marshal())); diff != "" {
 		t.Error(diff)

@@ -109,7 +109,7 @@ func (a *Agent) prepareDial(ctx context.Context, opts DialOptions) (state Dialog
 	}
 	if b := opts.Binding; b != nil {
 		state.Peer, state.Transport, state.Secure = b.Peer.Addr, b.Peer.Transport, b.Peer.Transport == TLS
-		state.SIPS = state.SIPS && state.Secure
+		state.SIPS, state.ListenPort = state.SIPS && state.Secure, target.Port
 		return state, a.findDestinations(ctx, &state, flow{b.Peer, b.stream}), nil
 	}
 	destinations, state.RouteSet, err = a.locateNextHop(ctx, target, opts.Proxy)

@@ -174,11 +174,16 @@ func TestFailover(t *testing.T) {
 	silent := addrPort(connectPeer(t, a, UDP).conn.LocalAddr())
 	overloaded := startAgent(t, Config{Handler: func(inv *Invite) { inv.Reject(Rejection{Status: 503}) }})
 	resolver.srv["_sip._udp.carrier.test"] = srvRecords(silent, overloaded.Addr(UDP), working.Addr(UDP))
-	// The first server does not speak TLS.
-	resolver.srv["_sips._tcp.carrier.test"] = srvRecords(overloaded.Addr(TCP), working.Addr(TLS))
+	closing := must(net.Listen("tcp", "127.0.0.1:0"))
+	t.Cleanup(func() { closing.Close() })
+	go func() {
+		if conn, err := closing.Accept(); err == nil {
+			conn.Close()
+		}
+	}()
+	resolver.srv["_sips._tcp.carrier.test"] = srvRecords(addrPort(closing.Addr()), working.Addr(TLS))
 	for uri, transport := range map[string]Transport{"sip:1@carrier.test": UDP, "sips:1@carrier.test": TLS} {
 		t.Run(string(transport), func(t *testing.T) {
-			t.Parallel()
 			call, err := a.Dial(t.Context(), DialOptions{URI: uri, Media: newTestMedia("caller").provide})
 			wantStatus(t, err, 0)
 			if addrs := must(a.Resolve(t.Context(), uri)); call.Peer().Addr != working.Addr(transport) || addrs[0] != working.Addr(transport) {

@@ -24,6 +24,9 @@ type DialogState struct {
 
 	Transport Transport      `json:"transport"`
 	Peer      netip.AddrPort `json:"peer"`
+	// ListenPort is the port of the peer's first Contact. Some phones name the source port of their
+	// connection in later ones, and accept no connection there.
+	ListenPort uint16 `json:"listenPort,omitempty"`
 	// Dialed means that Peer accepts connections, for TLS under the name ServerName.
 	Dialed     bool   `json:"dialed,omitempty"`
 	ServerName string `json:"serverName,omitempty"`
@@ -115,7 +118,11 @@ func (a *Agent) findDestinations(ctx context.Context, s *DialogState, f flow) []
 	case s.Dialed || s.Transport == UDP:
 		fallback = destination{transport: s.Transport, addr: s.Peer, serverName: s.ServerName}
 	default:
-		port := cmp.Or(hop.Port, defaultPort(s.Transport))
+		port := hop.Port
+		if port == s.Peer.Port() {
+			port = s.ListenPort
+		}
+		port = cmp.Or(port, defaultPort(s.Transport))
 		fallback = destination{transport: s.Transport, addr: netip.AddrPortFrom(peer, port), serverName: hop.Host}
 	}
 	var destinations []destination

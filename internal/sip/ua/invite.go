@@ -209,6 +209,7 @@ func (inv *Invite) Answer(media Negotiator) (*Call, error) {
 		Secure: tx.flow.Transport == TLS, SIPS: inv.usesSIPS(),
 	}
 	state.refreshTarget(m)
+	state.ListenPort = state.nextHop().Port
 	c := newCall(tx.agent, state, Credentials{})
 	c.dialog.setFlow(tx.flow)
 	c.offers.setMedia(media)
