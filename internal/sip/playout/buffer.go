@@ -111,7 +111,7 @@ func (b *Buffer) Push(timestamp uint32, payload []byte) {
 		return
 	}
 	b.transits.add(b.now - position)
-	if position+int64(samples)/2 <= b.decodedEnd {
+	if b.isLate(position, samples) {
 		b.stats.Late++
 		return
 	}
@@ -145,12 +145,6 @@ func (b *Buffer) Read(out []int16) (active bool) {
 		return false
 	}
 	active = len(b.pcm) > 0 || len(b.queue) > 0 || b.concealed < maxConcealedFrames*b.frame
-	if b.countBuffered() > overflowFrames*b.frame {
-		b.next = max(b.next, b.queue[0].position)
-		for len(b.queue) > 1 && b.countBuffered() > maxDelayFrames*b.frame {
-			b.discardPacket()
-		}
-	}
 	b.reduceDelay()
 	for int64(len(b.pcm)) < b.frame {
 		if !b.decodePacket() {
@@ -158,6 +152,12 @@ func (b *Buffer) Read(out []int16) (active bool) {
 		}
 	}
 	b.removeSamples(copy(out, b.pcm[:b.frame]))
+	if b.countBuffered() > overflowFrames*b.frame {
+		b.next = max(b.next, b.queue[0].position)
+		for len(b.queue) > 1 && b.countBuffered() > maxDelayFrames*b.frame {
+			b.discardPacket()
+		}
+	}
 	return active
 }
 
@@ -182,12 +182,22 @@ func (b *Buffer) measureExcess() int64 {
 	return b.now - (b.next - int64(len(b.pcm))) - b.transits.target
 }
 
+// isLate reports whether at least half of a packet's time has been decoded already.
+func (b *Buffer) isLate(position int64, samples int) bool {
+	return position+int64(samples)/2 <= b.decodedEnd
+}
+
 // decodePacket decodes the first packet if it is due.
 func (b *Buffer) decodePacket() bool {
 	if len(b.queue) == 0 || b.queue[0].position > b.next {
 		return false
 	}
 	p, n := b.queue[0], len(b.pcm)
+	if b.isLate(p.position, p.samples) { // an earlier packet overlaps it
+		b.stats.Late++
+		b.removePacket()
+		return true
+	}
 	b.pcm = b.pcm[:n+p.samples]
 	if err := b.decoder.Decode(b.pcm[n:], p.payload); err != nil {
 		b.stats.Invalid++
@@ -206,9 +216,9 @@ func (b *Buffer) concealGap() {
 	var following []byte
 	if len(b.queue) > 0 {
 		gap, excess := b.queue[0].position-b.next, b.measureExcess()
-		switch {
-		case excess >= b.frame:
-			b.next += min(gap, excess)
+		switch rest := b.frame / 8; { // a rest of the gap lets the decoder fade into the next packet
+		case excess >= b.frame && gap > rest:
+			b.next += min(gap-rest, excess)
 			return
 		case excess < 0 && b.countBuffered() < maxDelayFrames*b.frame:
 			advance = false // recent packets were later than this one is now

@@ -31,7 +31,7 @@ func (p *receivedPacket) hasAudio() bool {
 
 // receiver is the incoming RTP stream. It follows one SSRC at a time.
 type receiver struct {
-	total      int64 // packets of all streams
+	total      int64 // packets of all streams, without duplicates
 	lostBefore int64 // in earlier streams
 
 	stream       reception
@@ -47,7 +47,6 @@ type receiver struct {
 
 // handlePacket returns the digit of a new key press, or 0.
 func (r *receiver) handlePacket(p *receivedPacket, sampleRate int, now tick) (digit byte) {
-	r.total++
 	if p.format.codec == telephoneEvent {
 		digit = r.dtmf.handleEvent(&p.header, p.payload, now)
 	}
@@ -62,7 +61,10 @@ func (r *receiver) handlePacket(p *receivedPacket, sampleRate int, now tick) (di
 	}
 	r.heardAt = now
 	isNewest, isDuplicate := s.recordSequence(h.SequenceNumber)
-	if isDuplicate || !p.hasAudio() {
+	if isDuplicate {
+		return digit
+	}
+	if r.total++; !p.hasAudio() {
 		return digit
 	}
 	if p.format != r.format && (!isNewest || !r.selectBuffer(p.format, sampleRate)) {
