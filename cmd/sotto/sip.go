@@ -29,7 +29,7 @@ type sipLocation struct {
 }
 
 func (l sipLocation) load(env environment) (config.Config, string, error) {
-	cfg, data, err := location{Config: l.Config, Data: l.Data}.load(env)
+	cfg, data, err := location(l).load(env)
 	return cfg, cmp.Or(l.Data, datadir.SIP(data)), err
 }
 

@@ -33,7 +33,9 @@ func TestDomainWithAccountsAndKeysDoesNotChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	readLog := func() string { return strings.ReplaceAll(readFile(t, log.Name()), `\"`, `"`) }
-	waitFor(t, "both remedies", func() bool { return strings.Contains(readLog(), remedies[0]) && strings.Contains(readLog(), remedies[1]) })
+	waitFor(t, "both remedies", func() bool {
+		return strings.Contains(readLog(), remedies[0]) && strings.Contains(readLog(), remedies[1])
+	})
 	_ = serve.Process.Signal(os.Interrupt) // Wait reports an early exit
 	if err := serve.Wait(); err != nil || strings.Count(readLog(), "level=ERROR") != len(remedies) {
 		t.Errorf("want one error for each service: %v\n%s", err, readLog())

@@ -17,7 +17,7 @@ func (a *appliance) printBanner() {
 		return
 	}
 	if a.cfg.Log.Format == "json" {
-		a.printJSONBanner()
+		printJSONBanner(a)
 		return
 	}
 	in := a.instance()
@@ -58,7 +58,7 @@ func (a *appliance) printBanner() {
 }
 
 // printJSONBanner prints the facts of the banner that the log does not have.
-func (a *appliance) printJSONBanner() {
+func printJSONBanner(a *appliance) {
 	file := datadir.OwnerToken(a.dir)
 	if a.meetings.ownerToken != "" {
 		service.PrintJSON(a.opts.Stdout, "owner token created", "owner_token", a.meetings.ownerToken, "file", file)

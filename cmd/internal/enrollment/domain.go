@@ -22,7 +22,7 @@ const certificateKeyFile = "certificate-key.pem"
 
 // findPreviousDomain returns the domain of the instance's self-signed certificate if it is not the
 // configured one. A node that must join the service gets its certificate from the bundle instead.
-func (in Instance) findPreviousDomain() string {
+func findPreviousDomain(in Instance) string {
 	chain, err := certfile.LoadSelfSigned(in.Dir)
 	if err != nil || in.ExternalCertificate || in.Role == JoinedNode {
 		return ""
@@ -36,7 +36,7 @@ func (in Instance) findPreviousDomain() string {
 // CheckDomain returns an error with the remedy if the domain differs from that of an earlier start
 // and accounts or keys depend on the earlier one. It changes nothing.
 func (in Instance) CheckDomain(ctx context.Context) error {
-	previous := in.findPreviousDomain()
+	previous := findPreviousDomain(in)
 	if previous == "" {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (in Instance) CheckDomain(ctx context.Context) error {
 	if in.Service == datadir.KindKMS {
 		count, noun = keyring.CountKeys, "keys"
 	}
-	return in.withExistingStore(ctx, func(s *store.Store) error {
+	return withExistingStore(ctx, in, func(s *store.Store) error {
 		n, err := count(ctx, s, previous)
 		if err != nil || n == 0 {
 			return err
@@ -62,7 +62,7 @@ func (in Instance) CheckDomain(ctx context.Context) error {
 }
 
 // withExistingStore calls work with the database, unless the service has no tables yet.
-func (in Instance) withExistingStore(ctx context.Context, work func(*store.Store) error) error {
+func withExistingStore(ctx context.Context, in Instance, work func(*store.Store) error) error {
 	var db database
 	var err error
 	if cfg := in.storeConfig(in.Database); store.Remote(in.Database) {
@@ -82,7 +82,7 @@ func (in Instance) withExistingStore(ctx context.Context, work func(*store.Store
 // adoptDomain moves an instance without accounts or keys to the configured domain. The certificate
 // of the previous domain is kept under another name, and is used again if the change is reverted.
 func (in Instance) adoptDomain(ctx context.Context, log *slog.Logger) (err error) {
-	previous := in.findPreviousDomain()
+	previous := findPreviousDomain(in)
 	if previous == "" {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (in Instance) adoptDomain(ctx context.Context, log *slog.Logger) (err error
 		return err
 	}
 	if in.Service == datadir.KindIdentity {
-		if err := in.withExistingStore(ctx, func(s *store.Store) error { return identity.ReleaseName(ctx, s, previous) }); err != nil {
+		if err := withExistingStore(ctx, in, func(s *store.Store) error { return identity.ReleaseName(ctx, s, previous) }); err != nil {
 			return err
 		}
 	}
