@@ -41,12 +41,12 @@ type outcome struct {
 func (e exchange) run(ctx context.Context, a *Agent) (outcome, error) {
 	err := error(newLocalError(503, errors.New("no usable next hop")))
 	for i, d := range e.destinations {
-		var patience time.Duration
+		var silenceTimeout time.Duration
 		if i < len(e.destinations)-1 {
-			patience = failoverTimeout
+			silenceTimeout = failoverTimeout
 		}
 		var out outcome
-		out, err = e.tryDestination(ctx, a, d, patience)
+		out, err = e.tryDestination(ctx, a, d, silenceTimeout)
 		if err != nil && ctx.Err() != nil {
 			return outcome{}, ctx.Err()
 		}
@@ -59,8 +59,8 @@ func (e exchange) run(ctx context.Context, a *Agent) (outcome, error) {
 	return outcome{}, err
 }
 
-func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, patience time.Duration) (outcome, error) {
-	connectCtx, cancel := context.WithTimeout(ctx, cmp.Or(patience, connectTimeout))
+func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, silenceTimeout time.Duration) (outcome, error) {
+	connectCtx, cancel := context.WithTimeout(ctx, cmp.Or(silenceTimeout, connectTimeout))
 	f, err := a.transports.connect(connectCtx, d)
 	cancel()
 	if err != nil {
@@ -77,7 +77,7 @@ func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, p
 		if err != nil {
 			return outcome{}, newLocalError(503, err)
 		}
-		res, err := e.awaitFinalResponse(ctx, tx, patience)
+		res, err := e.awaitFinalResponse(ctx, tx, silenceTimeout)
 		switch {
 		case err != nil:
 			e.abandon(a, tx)
@@ -91,9 +91,9 @@ func (e exchange) tryDestination(ctx context.Context, a *Agent, d destination, p
 	return outcome{}, ctx.Err()
 }
 
-func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, patience time.Duration) (*sipmsg.Message, error) {
+func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, silenceTimeout time.Duration) (*sipmsg.Message, error) {
 	for {
-		res, err := tx.receive(ctx, patience)
+		res, err := tx.receive(ctx, silenceTimeout)
 		if err != nil || res.Status >= 200 {
 			return res, err
 		}
@@ -106,12 +106,12 @@ func (e exchange) awaitFinalResponse(ctx context.Context, tx *clientTx, patience
 }
 
 // receive returns the next response. Until the first one, it also fails when the connection closes
-// or after patience, unless that is 0.
-func (tx *clientTx) receive(ctx context.Context, patience time.Duration) (*sipmsg.Message, error) {
+// or after silenceTimeout, unless that is 0.
+func (tx *clientTx) receive(ctx context.Context, silenceTimeout time.Duration) (*sipmsg.Message, error) {
 	var silent <-chan time.Time
 	var closed <-chan struct{}
-	if !tx.proceeding && patience > 0 {
-		silent = time.After(patience)
+	if !tx.proceeding && silenceTimeout > 0 {
+		silent = time.After(silenceTimeout)
 	}
 	if !tx.proceeding && tx.flow.stream != nil {
 		closed = tx.flow.stream.ctx.Done()

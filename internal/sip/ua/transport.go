@@ -45,8 +45,8 @@ type destination struct {
 	stream     *stream // an existing connection to use, or nil
 }
 
-// transports owns the sockets. It replaces sipgo's transport layer, which resolves and connects to
-// the hosts that a request names in Via and has no connection limits.
+// transports owns the sockets. It replaces sipgo's transport layer, which has no connection limits
+// and, once a request's connection has closed, connects to the host named in its Via.
 type transports struct {
 	agent    *Agent
 	udp      *net.UDPConn
