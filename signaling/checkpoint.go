@@ -9,13 +9,15 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// checkpointVersion is the format that this release writes. It also reads the one before, so that
-// a meeting survives an upgrade.
+// checkpointVersion is the newest format. This release also reads the one before, so that a meeting
+// survives an upgrade, and writes it where it suffices, so that a node that has not been upgraded
+// yet can be a standby.
 //
 // To change the format (this file, roomstate.go, or a Code method in signaling/internal):
 //  1. Raise checkpointVersion, at most once per release.
 //  2. Code the new field under `if !c.Before(N)`, where N is the new version. Delete the conditions
-//     that only an unreadable version needs.
+//     that only an unreadable version needs. Make roomState.chooseVersion return N if the field
+//     is in use.
 //  3. Run `go test ./signaling -run TestCheckpointGolden -update-checkpoint`, which writes the golden
 //     file of the new version, and keep the previous file unchanged.
 const (

@@ -102,6 +102,8 @@ func writeGolden(t *testing.T) {
 			host.ask(&wire.Admit{})
 			p.connect().ask(&wire.Knock{Version: 1, Token: p.joinToken(false), Name: name})
 		}
+		p.connect().ask(&wire.Knock{Version: 1, Token: p.telephoneToken(Call{}), Name: "Caller"})
+		p.connect().ask(&wire.Join{Version: 1, Token: p.telephoneToken(Call{ID: "call", Host: host.join.Participant}), Name: "Called", E2EE: 1})
 		synctest.Wait()
 		b = p.export(sfu.Copy).Expose()
 	})

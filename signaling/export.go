@@ -25,6 +25,7 @@ type export struct {
 	number   uint64
 	sessions int
 	state    []byte
+	version  int // of the format
 	err      error
 }
 
@@ -46,7 +47,7 @@ func (m *Meeting) Export(ctx context.Context, mode sfu.HandoverMode) (Checkpoint
 	if !m.Movable() {
 		return Checkpoint{}, ErrNotMovable
 	}
-	x := &export{mode: mode, taken: make(chan struct{})}
+	x := &export{mode: mode, version: oldestCheckpointVersion, taken: make(chan struct{})}
 	media, err := m.exportMedia(ctx, x)
 	if r.departed.Load() {
 		m.leaveTable()
@@ -128,13 +129,13 @@ func (m *Meeting) takeState() {
 		x.sessions += len(r.broadcast.audience.viewers)
 	}
 	if x.mode != sfu.ICEOnly {
-		x.state, x.err = writeRoomState(r, m.lastSize, time.Now())
+		x.state, x.version, x.err = writeRoomState(r, m.lastSize, time.Now())
 		m.lastSize = len(x.state)
 	}
 }
 
 func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint, error) {
-	e := envelope{version: checkpointVersion, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state}
+	e := envelope{version: x.version, room: m.room.id, sessions: uint32(x.sessions), media: media.Expose(), state: x.state}
 	w := plain.NewWriter(make([]byte, 0, len(e.room)+len(e.media)+len(e.state)+32))
 	if e.code(w); len(w.Bytes()) > MaxCheckpointBytes {
 		return Checkpoint{}, fmt.Errorf("%d bytes exceed the limit of %d", len(w.Bytes()), MaxCheckpointBytes)
@@ -143,15 +144,16 @@ func (m *Meeting) assembleCheckpoint(x *export, media sfu.Handover) (Checkpoint,
 }
 
 // writeRoomState encodes a room. The room's lock is held.
-func writeRoomState(r *room, sizeHint int, now time.Time) ([]byte, error) {
+func writeRoomState(r *room, sizeHint int, now time.Time) (state []byte, version int, _ error) {
 	r.lobby.decisions.Expire(now)
 	st, size := captureRoom(r, queuedBytes+wire.MaxFrameBytes)
 	if size > maxStateBytes/2 {
 		st, _ = captureRoom(r, maxStateBytes/2/len(r.seated))
 	}
 	w := plain.NewWriter(make([]byte, 0, sizeHint+sizeHint/8))
-	st.code(w, checkpointVersion, now)
-	return w.Bytes(), w.Err()
+	version = st.chooseVersion()
+	st.code(w, version, now)
+	return w.Bytes(), version, w.Err()
 }
 
 // captureRoom returns the state of a room with at most logBytes of events and as much of replies

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/plain"
@@ -88,6 +89,16 @@ type logState struct {
 type replyState struct {
 	replied
 	frame []byte
+}
+
+// chooseVersion returns the oldest format that holds the state. Version 2 adds telephones.
+func (st *roomState) chooseVersion() int {
+	if st.decisions.HasSponsor() ||
+		slices.ContainsFunc(st.sessions, func(s sessionState) bool { return s.principal.telephone.is }) ||
+		slices.ContainsFunc(st.lobby.Knockers(), func(k wire.Knocker) bool { return k.Telephone }) {
+		return checkpointVersion
+	}
+	return oldestCheckpointVersion
 }
 
 func (st *roomState) code(c *plain.Coder, version int, now time.Time) {

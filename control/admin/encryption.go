@@ -35,7 +35,7 @@ type MeetingEncryption struct {
 
 // FallbackCause is one reason why a meeting is encrypted hop by hop only.
 type FallbackCause struct {
-	Kind string `json:"kind" enum:"policy,client,whip,whep,recording" doc:"The policy off, a client without support, a WHIP publisher, WHEP viewers, or a recording without the connector."`
+	Kind string `json:"kind" enum:"policy,client,whip,whep,recording,telephone" doc:"The policy off, a client without support, a WHIP publisher, WHEP viewers, a recording without the connector, or a caller that no host admitted."`
 	Name string `json:"name,omitempty" doc:"Display name of the participant, if the cause is one."`
 }
 

@@ -30,6 +30,7 @@ type Participant struct {
 	Joined    time.Time `json:"joined"`
 	Tracks    []Track   `json:"tracks" nullable:"false"`
 	Media     Media     `json:"media"`
+	Telephone bool      `json:"telephone,omitempty" doc:"The participant is a caller of a SIP gateway."`
 }
 
 // Media is how a participant's one media session fares.

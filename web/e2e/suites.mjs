@@ -31,6 +31,7 @@ export const suites = {
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['encoders.test.mjs'],
   screens: ['screens.test.mjs'],
+  sip: ['telephone.test.mjs'],
   // make bench
   timing: ['impairment.test.mjs', 'svc.test.mjs', 'layers.test.mjs', 'recording.test.mjs', 'prompt.test.mjs', 'data.test.mjs', 'cpu.test.mjs'],
 }

@@ -142,7 +142,7 @@ func toAdminConference(r signaling.RoomInfo, media map[string]sfu.EndpointInfo) 
 			tracks[string(t.ID)] = t
 		}
 		out := admin.Participant{
-			ID: p.ID, Name: p.Name, Role: string(p.Role), Connected: p.Connected,
+			ID: p.ID, Name: p.Name, Role: string(p.Role), Connected: p.Connected, Telephone: p.Telephone,
 			Client: p.Client, Remote: p.Remote, Joined: p.Joined.UTC(), Tracks: make([]admin.Track, len(p.Tracks)), Media: toAdminMedia(e),
 		}
 		for j, t := range p.Tracks {

@@ -3540,7 +3540,8 @@ var zr = "sotto.v1", Br = {
 	"client",
 	"whip",
 	"whep",
-	"recording"
+	"recording",
+	"telephone"
 ], ri = /* @__PURE__ */ new Uint8Array(), ii = (e) => e.exportSecret("sotto chat history 1", ri, 16), ai = class {
 	frames;
 	text;

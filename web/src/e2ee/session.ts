@@ -31,7 +31,7 @@ const partChars = 60_000; // of a commit in one request, within the 64 KiB of a 
 const keyWaitMs = 15_000;
 const retryRefusedMs = 5000;
 const rosterCheckMs = 1000;
-const causeKinds: readonly FallbackCause['kind'][] = ['policy', 'client', 'whip', 'whep', 'recording'];
+const causeKinds: readonly FallbackCause['kind'][] = ['policy', 'client', 'whip', 'whep', 'recording', 'telephone'];
 const noContext = new Uint8Array();
 
 /** What a browser needs for end-to-end encryption; see support.ts. */

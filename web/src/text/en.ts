@@ -390,6 +390,7 @@ export const en = {
   'phone.gateway': 'telephone gateway',
   'phone.knocked': '{name} wants to join by phone',
   'phone.knocked.many': '{count} people are waiting, {callers} by phone',
+  'phone.knocked.encrypted': '{text}. Calls are not end-to-end encrypted.',
   'phone.dial.title': 'Call a phone',
   'phone.dial.example': '+1 202 555 0100',
   'phone.dial.help': 'Start with + and the country code. The person joins when they answer.',

@@ -21,13 +21,15 @@ export function knockStrip(app: App): View {
   const element = h('div', { class: 'strip knocks', hidden: true }, icon('people'), h('span', { role: 'status' }, words), admit, look);
   return {
     element,
-    update({ knocks, panel }) {
+    update({ knocks, panel, encryption }) {
       element.hidden = knocks.length === 0;
       const [first] = knocks;
       if (!first) return setText(words, raw(''));
       const callers = knocks.filter((k) => k.telephone).length;
-      if (knocks.length === 1) setText(words, t(callers ? 'phone.knocked' : 'notice.knocked', { name: first.name }));
-      else setText(words, t(callers ? 'phone.knocked.many' : 'door.many', { count: knocks.length, callers }));
+      const text = knocks.length === 1
+        ? t(callers ? 'phone.knocked' : 'notice.knocked', { name: first.name })
+        : t(callers ? 'phone.knocked.many' : 'door.many', { count: knocks.length, callers });
+      setText(words, callers && encryption.mode === 'encrypted' ? t('phone.knocked.encrypted', { text }) : text);
       setText(admit, t(knocks.length === 1 ? 'door.admit' : 'door.admit.all'));
       look.hidden = panel === 'people';
     },

@@ -1,0 +1,115 @@
+package signaling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sotto-edge/sotto/sfu"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+func (w *world) telephoneToken(c Call) string {
+	c.Room = w.room
+	text, err := IssueTelephoneToken(w.tokens, c)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return text
+}
+
+// silentTelephony lets every call ring until it is given up.
+type silentTelephony struct{ dialIn wire.DialIn }
+
+func (s silentTelephony) DialIn(context.Context) wire.DialIn { return s.dialIn }
+
+func (silentTelephony) Dial(ctx context.Context, _ Call, _ func()) wire.CallState {
+	<-ctx.Done()
+	return wire.CallFailed
+}
+
+func wantCode(t *testing.T, reply wire.Reply, want wire.Code) {
+	t.Helper()
+	if failure, ok := reply.(*wire.Failure); !ok || failure.Error.Code != want {
+		t.Errorf("got %+v, want the error %s", reply, want)
+	}
+}
+
+func TestDialOutLimits(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		host := p.member("Ann", true)
+		wantCode(t, host.ask(&wire.Dial{Call: "call-first"}), wire.Forbidden)
+		SetTelephony(p.svc, silentTelephony{})
+		wantCode(t, host.ask(&wire.Dial{Call: "short"}), wire.BadRequest)
+		wantCode(t, host.ask(&wire.Dial{Call: "not base64url"}), wire.BadRequest)
+		for round := range maxKeptCalls/maxRingingCalls + 2 {
+			id := func(i int) string { return fmt.Sprintf("call-%d-%d", round, i) }
+			for i := range maxRingingCalls {
+				must[*wire.DialOK](host, &wire.Dial{Call: id(i)})
+			}
+			wantCode(t, host.ask(&wire.Dial{Call: id(0)}), wire.Conflict)
+			wantCode(t, host.ask(&wire.Dial{Call: id(maxRingingCalls)}), wire.TooMany)
+			<-time.After(ringTimeout)
+			synctest.Wait()
+			for range maxRingingCalls {
+				if e := see[*wire.CallChanged](host); e.State != wire.CallNoAnswer {
+					t.Fatalf("after the timeout: %+v", e)
+				}
+			}
+		}
+		if n := len(p.svc.room(p.room).calls.list); n != maxKeptCalls {
+			t.Errorf("%d calls are kept", n)
+		}
+	})
+}
+
+func TestTelephonesMoveWithTheMeeting(t *testing.T) {
+	knock := func(p *nodePair) string {
+		return must[*wire.KnockOK](p.connect(), &wire.Knock{Version: 1, Token: p.telephoneToken(Call{}), Name: "Caller"}).Knock
+	}
+	for state, addTelephone := range map[string]func(*nodePair, *client){
+		"waiting": func(p *nodePair, _ *client) { knock(p) },
+		"admitted": func(p *nodePair, host *client) {
+			must[*wire.AdmitOK](host, &wire.Admit{Knocks: []string{knock(p)}, Connectors: true})
+		},
+		"joined": func(p *nodePair, host *client) {
+			token := p.telephoneToken(Call{ID: "call", Host: host.join.Participant})
+			must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: token, Name: "Called", E2EE: 1})
+		},
+	} {
+		inBubble(t, nil, func(t *testing.T, p *nodePair) {
+			host := p.encrypting("Ann", true)
+			host.createGroup()
+			must[*wire.SetDoorOK](host, &wire.SetDoor{Door: wire.Door{Lobby: true}})
+			if e, _ := readEnvelope(p.export(sfu.Copy).Expose()); e.version != 1 {
+				t.Errorf("without telephones, an older standby cannot read version %d", e.version)
+			}
+			addTelephone(p, host)
+			before := dumpRoom(p.meeting().room, groupExtension)
+			after := dumpRoom(p.move().room, 0)
+			for _, line := range before {
+				if lower := strings.ToLower(line); (strings.Contains(lower, "telephone") || strings.Contains(lower, "sponsor")) && !slices.Contains(after, line) {
+					t.Errorf("a telephone that is %s lost %s", state, line)
+				}
+			}
+		})
+	}
+}
+
+func TestSIPHostOfTheServer(t *testing.T) {
+	for _, c := range []struct{ offered, hostname, want string }{
+		{":5060", "meet.example.org", "meet.example.org"},
+		{":5080", "2001:db8::1", "[2001:db8::1]:5080"},
+		{"sip.example.org", "meet.example.org", "sip.example.org"},
+		{"", "meet.example.org", ""},
+	} {
+		s := &Service{telephony: silentTelephony{wire.DialIn{SIPHost: c.offered}}}
+		if got := FindDialIn(t.Context(), s, c.hostname).SIPHost; got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+// Collects the secrets of a meeting from a browser, and searches processes and files for them.
+import { hkdfSync } from 'node:crypto'
+import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs'
+import { join } from 'node:path'
+import { until } from './lab.mjs'
+
+/** In the page: keeps every symmetric key that MLS and chat give to WebCrypto, and what the frame worker is given. */
+function keepKeys() {
+  window.kept = { keys: [], epochs: [], frames: [] }
+  const importKey = crypto.subtle.importKey.bind(crypto.subtle)
+  crypto.subtle.importKey = (format, data, algorithm, ...rest) => {
+    if (/^(HMAC|AES-GCM)$/.test(algorithm.name ?? algorithm)) window.kept.keys.push(new Uint8Array(data).slice())
+    return importKey(format, data, algorithm, ...rest)
+  }
+  const post = Worker.prototype.postMessage
+  Worker.prototype.postMessage = function (message, transfer) {
+    if (message.type === 'addEpoch') window.kept.epochs.push({ ...message.keys, baseKey: message.keys.baseKey.slice() })
+    post.call(this, message, transfer)
+  }
+  new BroadcastChannel('frames').onmessage = ({ data }) => { window.kept.frames = [...window.kept.frames.slice(-29), data] }
+}
+
+/** Returns the `prepare` option of a person whose keys are kept. keepFrames runs in the frame worker. */
+export const tapWith = (keepFrames) => async (page) => {
+  await page.addInitScript(keepKeys)
+  await page.context().route('**/assets/worker-*.js', async (route) => {
+    const script = readFileSync(new URL(`../dist${new URL(route.request().url()).pathname}`, import.meta.url), 'utf8')
+    await route.fulfill({ contentType: 'text/javascript', body: script.includes('onrtctransform') ? `(${keepFrames})();${script}` : script })
+  })
+}
+
+export function descendants(pid) {
+  const children = readdirSync(`/proc/${pid}/task`).flatMap((task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' ').filter(Boolean))
+  return [pid, ...children.flatMap(descendants)]
+}
+
+/** Yields the writable memory of processes in overlapping chunks. */
+export function* memoryOf(pids) {
+  const chunk = Buffer.alloc(16 << 20)
+  for (const pid of pids) {
+    const mem = openSync(`/proc/${pid}/mem`, 'r')
+    const regions = readFileSync(`/proc/${pid}/smaps`, 'utf8').matchAll(/^([0-9a-f]+)-([0-9a-f]+) rw[^]*?^Rss: +(\d+)/gm)
+    for (const [, from, to, resident] of regions) {
+      for (let at = BigInt(`0x${from}`), end = BigInt(`0x${to}`); resident !== '0' && at < end; at += BigInt(chunk.length - 256)) {
+        try {
+          yield chunk.subarray(0, readSync(mem, chunk, 0, Math.min(chunk.length, Number(end - at)), at))
+        } catch {
+          break // unmapped meanwhile
+        }
+      }
+    }
+    closeSync(mem)
+  }
+}
+
+/** Yields the memory of those processes, and the files and the log of the server. */
+export function* contentsOf(server, pids) {
+  yield* memoryOf(pids)
+  for (const entry of readdirSync(server.data, { recursive: true, withFileTypes: true })) {
+    if (entry.isFile()) yield readFileSync(join(entry.parentPath, entry.name))
+  }
+  yield Buffer.from(server.log)
+}
+
+/** Returns the kinds of which a value occurs, raw or in hex or base64. */
+export function search(contents, needles) {
+  const forms = (value) => [value, ...['hex', 'base64url'].map((encoding) => Buffer.from(value.toString(encoding).slice(0, 20)))]
+  const byPrefix = new Map()
+  const prefixes = new Uint8Array(1 << 16)
+  for (const [kind, values] of Object.entries(needles)) {
+    for (const form of values.flatMap(forms)) {
+      byPrefix.set(form.readUInt32LE(0), [...byPrefix.get(form.readUInt32LE(0)) ?? [], [kind, form]])
+      prefixes[form.readUInt16LE(0)] = 1
+    }
+  }
+  const found = new Set()
+  for (const bytes of contents) {
+    for (let i = 0; i + 4 <= bytes.length; i++) {
+      if (!prefixes[bytes[i] | (bytes[i + 1] << 8)]) continue
+      for (const [kind, form] of byPrefix.get(bytes.readUInt32LE(i)) ?? []) if (form.equals(bytes.subarray(i, i + form.length))) found.add(kind)
+    }
+    if (found.size === Object.keys(needles).length) break
+  }
+  return [...found].sort()
+}
+
+/** The AES key of a sender's source (RFC 9605 §4.4.2). */
+function frameKey({ baseKey, epoch }, leaf, source) {
+  const context = Buffer.alloc(10)
+  context.writeBigUInt64BE(BigInt((source << 20) | (leaf << 8) | (epoch % 256)))
+  context.writeUInt16BE(4, 8)
+  return Buffer.from(hkdfSync('sha256', Buffer.from(baseKey), '', Buffer.concat([Buffer.from('SFrame 1.0 Secret key '), context]), 16))
+}
+
+/** What a tapped page has kept, with the frame keys of the first two leaves for a source: 0 is the microphone, 1 the camera. */
+export async function secretsOf(p, chat, source) {
+  const kept = await until('frames are kept', () => p.do(() => window.kept.frames.length === 30 && JSON.parse(JSON.stringify(
+    window.kept, (_, value) => (value instanceof Uint8Array ? [...value] : value)))))
+  const random = (list) => list.map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12)
+  return {
+    chat: [Buffer.from(chat)], frames: random(kept.frames), frameKeys: kept.epochs.flatMap((epoch) => [0, 1].map((leaf) => frameKey(epoch, leaf, source))),
+    groupSecrets: random([...kept.keys, ...kept.epochs.map((epoch) => epoch.baseKey)]),
+  }
+}

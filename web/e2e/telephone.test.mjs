@@ -1,0 +1,128 @@
+// A softphone in an end-to-end encrypted meeting: the host's consent, what all participants see, and what the node's memory holds.
+import assert from 'node:assert/strict'
+import { spawn, spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { chromium, link, pictures, sameSecurityCode, Server, until } from './lab.mjs'
+import { contentsOf, descendants, memoryOf, search, secretsOf, tapWith } from './secrets.mjs'
+
+const server = new Server('[log]\nlevel = "debug"\n[sip]\nenabled = true\n')
+const options = { timeout: 280_000, skip: spawnSync('baresip', ['-h']).error && 'needs baresip' }
+const small = { width: 160, height: 90, fps: 1 }
+const phoneTone = 440
+let cr
+
+before(async () => {
+  mkdirSync(pictures, { recursive: true })
+  await server.start()
+  cr = await chromium()
+  await until('the gateway is ready', async () => /sip: ready/.test(await server.text('/readyz').catch(() => '')))
+}, { timeout: 120_000 })
+
+after(async () => {
+  await cr?.close()
+  await server.stop()
+})
+
+/** In the frame worker: reports a piece of each Opus packet, as the encoder made it or the decoder gets it. */
+function keepAudio() {
+  const channel = new BroadcastChannel('frames')
+  const { get, set } = Object.getOwnPropertyDescriptor(RTCEncodedAudioFrame.prototype, 'data')
+  Object.defineProperty(RTCEncodedAudioFrame.prototype, 'data', {
+    get,
+    set(transformed) {
+      const plaintext = new Uint8Array(this.getMetadata().sequenceNumber === undefined ? get.call(this) : transformed)
+      if (plaintext.length > 24) channel.postMessage(plaintext.slice(4, 24))
+      set.call(this, transformed)
+    },
+  })
+}
+
+/** Starts baresip, which calls the meeting and plays a tone until the test ends. */
+function dialIn(t, code) {
+  const dir = mkdtempSync(join(tmpdir(), 'sotto-phone-'))
+  writeFileSync(join(dir, 'accounts'), '<sip:+14155550123@198.18.0.1>;regint=0\n')
+  writeFileSync(join(dir, 'config'), [
+    'sip_listen 198.18.0.1:0', 'net_interface 198.18.0.1', 'dns_server 127.0.0.1:9', `audio_source ausine,${phoneTone}`, 'audio_player aubridge,nil',
+    'audio_alert aubridge,alert', 'ausrc_srate 48000', 'ausrc_channels 2', 'module_path /usr/lib/baresip/modules',
+    'module g711.so', 'module ausine.so', 'module aubridge.so', 'module_app account.so', 'module_app menu.so', '',
+  ].join('\n'))
+  const phone = spawn('baresip', ['-f', dir, '-4', '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1`], { stdio: 'ignore' })
+  t.after(() => {
+    phone.kill('SIGKILL')
+    rmSync(dir, { recursive: true })
+  })
+}
+
+async function host(t) {
+  const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(keepAudio) })
+  t.after(() => ann.close())
+  await ann.do(async () => {
+    await window.sotto.newMeeting()
+    await window.sotto.join()
+  })
+  await lock(ann, 'encrypted')
+  return { ann, code: await until('the meeting has a code', () => ann.do(() => window.sotto.state.code)) }
+}
+
+const lock = (p, protection) => p.page.waitForSelector(`.lock[data-protection=${protection}]`, { state: 'attached', timeout: 60_000 })
+const hearsPhone = (p) => until(`${p.name} hears the phone`, async () => Object.values(await p.tones()).some((hz) => Math.abs(hz - phoneTone) <= 12))
+
+/** Returns the kinds of secrets in the node and in the gateway. Both are stopped for it, so that they still hold the last packets. */
+async function findSecrets(p) {
+  const chat = randomUUID()
+  await p.do((text) => window.sotto.chat(text), chat)
+  await p.do(() => {
+    window.audio = []
+    new BroadcastChannel('frames').onmessage = ({ data }) => window.audio.push([...data])
+  })
+  await until('audio is kept', () => p.do(() => window.audio.length > 100))
+  const isGateway = (pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0sip\0')
+  const all = descendants(server.child.pid)
+  for (const pid of all) process.kill(Number(pid), 'SIGSTOP')
+  try {
+    const frames = (await p.do(() => window.audio)).map((bytes) => Buffer.from(bytes)).filter((bytes) => new Set(bytes).size > 12)
+    const secrets = { ...await secretsOf(p, chat, 0), frames }
+    assert.ok(frames.length > 50 && secrets.groupSecrets.length > 10)
+    return { node: search(contentsOf(server, all.filter((pid) => !isGateway(pid))), secrets), gateway: search(memoryOf(all.filter(isGateway)), secrets) }
+  } finally {
+    for (const pid of all) process.kill(Number(pid), 'SIGCONT')
+  }
+}
+
+test('an admitted caller is visible to all, and the node holds no plaintext or key (ME7, N5)', options, async (t) => {
+  const { ann, code } = await host(t)
+  await ann.do(() => window.sotto.setEncryption('required'))
+  dialIn(t, code)
+  await ann.page.waitForSelector('.strip.knocks:has-text("by phone")', { timeout: 60_000 })
+  await ann.page.click('.strip.knocks [data-action=admit]')
+  await lock(ann, 'connector')
+  await hearsPhone(ann)
+  assert.deepEqual(await findSecrets(ann), { node: [], gateway: ['chat', 'frameKeys', 'frames', 'groupSecrets'] })
+
+  const ben = await cr.person('Ben', link(server, await ann.do(() => window.sotto.state.room), 'Ben').replace('lang=en', 'lang=ja'), { tone: 784, hue: 30, ...small })
+  t.after(() => ben.close())
+  await lock(ben, 'connector')
+  await sameSecurityCode([ann, ben])
+  await hearsPhone(ben)
+  for (const p of [ann, ben]) {
+    await p.page.click('.lock')
+    assert.match(await p.page.textContent('.key-holders .connector'), /0123.*Ann/)
+    await p.page.screenshot({ path: join(pictures, `telephone-${p.name}.png`) })
+  }
+
+  await ann.do(() => window.sotto.remove(window.sotto.state.people.find((p) => p.telephone).id))
+  await lock(ben, 'encrypted')
+  for (const p of [ann, ben]) assert.deepEqual((await p.encryption()).alarms, [])
+})
+
+test('a caller that no host admits causes an announced fallback, and the same search finds its audio', options, async (t) => {
+  const { ann, code } = await host(t)
+  dialIn(t, code)
+  await ann.page.waitForSelector('.strip.encryption:has-text("has dialed in by phone")', { timeout: 60_000 })
+  await hearsPhone(ann)
+  assert.deepEqual((await findSecrets(ann)).node, ['chat', 'frames'])
+})
