@@ -21,6 +21,8 @@ const (
 	hangoverFrames = 20
 	// keepaliveFrames is the interval of packets in silence. They keep the track live.
 	keepaliveFrames = 50
+	// encoderIdleFrames is the silence after which the encoder's memory is released.
+	encoderIdleFrames = 1500
 )
 
 // silentOpusFrame decodes to 20 ms of silence.
@@ -42,9 +44,10 @@ type publisher struct {
 	hub        *Hub
 	sampleRate int
 	detector   speechDetector
-	encoder    codec.Encoder // nil until the caller speaks
+	encoder    codec.Encoder // nil unless the caller has spoken lately
 	payload    []byte
 	hangover   int // frames still to encode
+	idle       int // frames since the last speech
 	skipped    int // frames since the last packet
 }
 
@@ -55,11 +58,11 @@ func (p *publisher) encodeFrame(pcm []int16, muted bool) (frame client.AudioFram
 	}
 	level := codec.MeasureLevel(pcm)
 	speech := p.detector.detectSpeech(level)
-	switch {
-	case muted:
-		p.hangover, p.encoder = 0, nil // the encoder's look-ahead holds audio
-	case speech:
-		p.hangover = hangoverFrames
+	switch p.idle++; {
+	case speech && !muted:
+		p.hangover, p.idle = hangoverFrames, 0
+	case muted, p.idle > encoderIdleFrames:
+		p.hangover, p.encoder = 0, nil
 	}
 	if p.hangover > 0 {
 		p.hangover--

@@ -67,7 +67,9 @@ type opusDecoder struct {
 }
 
 func newOpusDecoder(sampleRate int) (Decoder, error) {
-	d, err := gopus.NewDecoder(gopus.DecoderConfig{SampleRate: sampleRate, Channels: 1, MaxPacketBytes: maxOpusPacketBytes})
+	d, err := gopus.NewDecoder(gopus.DecoderConfig{
+		SampleRate: sampleRate, Channels: 1, MaxPacketBytes: maxOpusPacketBytes, MaxPacketSamples: MaxPacketSamples * sampleRate / Wideband,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("codec: create Opus decoder: %w", err)
 	}

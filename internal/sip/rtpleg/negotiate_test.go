@@ -127,11 +127,13 @@ func TestRefusedAnswers(t *testing.T) {
 		cfg    Config
 		answer func(offer string) string
 	}{
-		"audio rejected":   {Config{}, func(string) string { return offerLines("m=audio 0 RTP/AVP 0") }},
-		"plain RTP":        {secure, func(string) string { return offerLines("m=audio 9 RTP/AVP 0") }},
-		"reflected key":    {secure, func(offer string) string { return offer }},
-		"wrong crypto tag": {secure, func(string) string { return offerLines("m=audio 9 RTP/SAVP 0", strings.Replace(testCrypto, ":1", ":2", 1)) }},
-		"no DTLS role":     {Config{SRTP: SRTPDTLS}, func(offer string) string { return offer }},
+		"audio rejected": {Config{}, func(string) string { return offerLines("m=audio 0 RTP/AVP 0") }},
+		"plain RTP":      {secure, func(string) string { return offerLines("m=audio 9 RTP/AVP 0") }},
+		"reflected key":  {secure, func(offer string) string { return offer }},
+		"wrong crypto tag": {secure, func(string) string {
+			return offerLines("m=audio 9 RTP/SAVP 0", strings.Replace(testCrypto, ":1", ":2", 1))
+		}},
+		"no DTLS role": {Config{SRTP: SRTPDTLS}, func(offer string) string { return offer }},
 	} {
 		n := newTestNegotiator(t, c.cfg)
 		if _, err := n.evaluateAnswer([]byte(c.answer(string(n.createOffer())))); !errors.Is(err, ErrNotAcceptable) {
