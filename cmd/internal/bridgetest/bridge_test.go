@@ -1,4 +1,6 @@
-package bridge
+// Package bridgetest tests the SIP gateway's audio bridge against a real SFU and signaling service,
+// which the gateway's own packages may not import.
+package bridgetest
 
 import (
 	"context"
@@ -14,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/sip/audiotest"
+	"github.com/sotto-edge/sotto/internal/sip/bridge"
 	"github.com/sotto-edge/sotto/internal/sip/codec"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/sfu"
@@ -28,7 +31,7 @@ const testTimeout = time.Minute
 type meeting struct {
 	t       *testing.T
 	cfg     client.Config
-	hub     *Hub
+	hub     *bridge.Hub
 	callers []*caller
 }
 
@@ -57,12 +60,14 @@ func newMeeting(t *testing.T, level client.E2EELevel) *meeting {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &meeting{t: t, hub: NewHub(), cfg: client.Config{URL: server.URL, Room: opened.Room, Name: "Caller", TLS: trust, E2EE: level}}
+	return &meeting{t: t, hub: bridge.NewHub(), cfg: client.Config{URL: server.URL, Room: opened.Room, Name: "Caller", TLS: trust, E2EE: level}}
 }
 
 // caller plays a tone, unless its frequency is zero, and keeps the last 100 ms that it heard.
 type caller struct {
-	*Bridge
+	*bridge.Bridge
+	client *client.Client
+	sampleRate int
 	hz     float64
 	played int
 	heard  []int16
@@ -71,7 +76,7 @@ type caller struct {
 func (m *meeting) join(hz float64, sampleRate int) *caller {
 	m.t.Helper()
 	cfg := m.cfg
-	Configure(&cfg)
+	bridge.Configure(&cfg)
 	ctx, cancel := context.WithTimeout(m.t.Context(), testTimeout)
 	defer cancel()
 	c, err := client.Join(ctx, cfg)
@@ -84,7 +89,7 @@ func (m *meeting) join(hz float64, sampleRate int) *caller {
 		m.t.Fatal(err)
 	}
 	m.t.Cleanup(b.Close)
-	m.callers = append(m.callers, &caller{Bridge: b, hz: hz, heard: make([]int16, sampleRate/10)})
+	m.callers = append(m.callers, &caller{Bridge: b, client: c, sampleRate: sampleRate, hz: hz, heard: make([]int16, sampleRate/10)})
 	return m.callers[len(m.callers)-1]
 }
 
@@ -132,9 +137,12 @@ func TestCallersHearEachOther(t *testing.T) {
 				}
 				return a.hearsExactly(1000) && b.hearsExactly(440) && first.hearsExactly(440, 1000) && second.hearsExactly(440, 1000)
 			})
-			shared := slices.ContainsFunc(first.subscriptions, func(s *subscription) bool { return s.source.subscribers > 1 })
-			if shared != (level == "") {
-				t.Errorf("decoding is shared = %v", shared)
+			// A silent listener adds no decoding, unless the meeting is encrypted.
+			before := m.hub.Counters().PacketsDecoded
+			played := a.played
+			m.tickUntil("one second of audio", func() bool { return a.played-played >= codec.Narrowband })
+			if streams := float64(m.hub.Counters().PacketsDecoded-before) / 50; (streams < 4.5) != (level == "") {
+				t.Errorf("%.1f streams are decoded; three are distinct and six are heard", streams)
 			}
 
 			_ = first.client.Close()
