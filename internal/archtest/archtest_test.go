@@ -137,6 +137,8 @@ func TestDirection(t *testing.T) {
 		{"perc not to sfu", "perc/srtp/a.go", m + "sfu", "no such edge"},
 		{"sip to client", "sip/a.go", m + "client", ""},
 		{"sip to perc", "sip/internal/rtp/a.go", m + "perc/srtp", ""},
+		{"sip to the client's wire types", "sip/a.go", m + "signaling/wire", ""},
+		{"sip not to signaling", "sip/a.go", m + "signaling", "no such edge"},
 		{"sip not to sfu", "sip/a.go", m + "sfu", "no such edge"},
 		{"relay to the kernel", "turn/relay/a.go", m + "bpf", ""},
 		{"sfu not to bpf", "sfu/a.go", m + "bpf", "no such edge"},

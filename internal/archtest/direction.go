@@ -81,6 +81,8 @@ func refused(f *File, pkg string) string {
 		return ""
 	case slices.Contains(edges[from], to):
 		return ""
+	case target == "signaling/wire" && slices.Contains(edges[from], "client"): // its types are in the client's API
+		return ""
 	}
 	return fmt.Sprintf("%s imports %s: no such edge in the import table", f.Dir, target)
 }

@@ -66,11 +66,11 @@ func newMeeting(t *testing.T, level client.E2EELevel) *meeting {
 // caller plays a tone, unless its frequency is zero, and keeps the last 100 ms that it heard.
 type caller struct {
 	*bridge.Bridge
-	client *client.Client
+	client     *client.Client
 	sampleRate int
-	hz     float64
-	played int
-	heard  []int16
+	hz         float64
+	played     int
+	heard      []int16
 }
 
 func (m *meeting) join(hz float64, sampleRate int) *caller {
