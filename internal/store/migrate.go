@@ -38,7 +38,9 @@ func (s *Store) migrate(ctx context.Context) error {
 func (s *Store) provider(d *Domain) (*goose.Provider, error) {
 	db, dialect := s.migrationDB()
 	options := []goose.ProviderOption{goose.WithTableName(d.versions()), goose.WithDisableGlobalRegistry(true)}
-	if dialect == goose.DialectPostgres { // another node may start at the same time
+	if e, ok := s.engine.(*postgresEngine); ok && e.pooled != nil { // another node may start at the same time
+		options = append(options, goose.WithSessionLocker(&transactionLocker{cfg: e.pooled}))
+	} else if ok {
 		l, err := lock.NewPostgresSessionLocker()
 		if err != nil {
 			return nil, fmt.Errorf("store: migrate %s: %w", d.name, err)

@@ -26,6 +26,7 @@ const oldest = 150000
 type postgresEngine struct {
 	counts *counters
 	db     *sql.DB
+	pooled *pgx.ConnConfig // nil: the connections are direct
 	closed atomic.Bool
 }
 
@@ -50,11 +51,21 @@ func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
 	dialer := &net.Dialer{Timeout: cfg.ConnectTimeout, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3}}
 	cfg.DialFunc = dialer.DialContext
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts, db: stdlib.OpenDB(*cfg)}
+	e := &postgresEngine{counts: &s.counts}
+	s.engine = e
+	if err := s.retry(ctx, func() error {
+		pooled, err := adaptToPooler(ctx, cfg)
+		if err == nil && pooled {
+			e.pooled = cfg
+		}
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	e.db = stdlib.OpenDB(*cfg)
 	e.db.SetMaxOpenConns(s.cfg.Connections)
 	e.db.SetMaxIdleConns(s.cfg.Connections)
 	e.db.SetConnMaxLifetime(time.Hour)
-	s.engine = e
 	if err := s.retry(ctx, func() error { return e.durable(ctx) }); err != nil {
 		return nil, errors.Join(err, e.close())
 	}

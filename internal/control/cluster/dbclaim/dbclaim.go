@@ -20,6 +20,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/sotto-edge/sotto/internal/store/pooler"
 )
 
 const (
@@ -113,11 +115,23 @@ func (c *Claim) lock(ctx context.Context) (err error) {
 			closeConn(conn)
 		}
 	}()
-	// The keepalives release the lock of a lost host within about 11 seconds.
-	if _, err := conn.Exec(ctx, `SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; SET idle_session_timeout = 0`); err != nil {
+	id, err := readID(ctx, conn)
+	if err != nil {
 		return err
 	}
-	if _, err := conn.Exec(ctx, `SELECT pg_advisory_lock_shared($1::int, $2::int)`, lockClass, c.key); err != nil {
+	pooled, err := pooler.Detect(ctx, conn)
+	if err != nil {
+		return err
+	}
+	// The keepalives release the lock of a lost host within about 11 seconds.
+	statements := `SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; SET idle_session_timeout = 0;
+		SELECT pg_advisory_lock_shared($1::int, $2::int)`
+	if pooled { // only an open transaction keeps its server connection; this one has no snapshot that could delay vacuum
+		statements = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = 0;
+			SELECT set_config(name, '0', true) FROM pg_settings WHERE name = 'transaction_timeout';
+			SELECT pg_advisory_xact_lock_shared($1::int, $2::int)`
+	}
+	if _, err := conn.Exec(ctx, statements, lockClass, c.key); err != nil {
 		return err
 	}
 	var others int
@@ -135,10 +149,6 @@ func (c *Claim) lock(ctx context.Context) (err error) {
 		return fmt.Errorf("%w, from %s", ErrInUse, addr)
 	case others > 0:
 		return ErrInUse
-	}
-	id, err := readID(ctx, conn)
-	if err != nil {
-		return err
 	}
 	c.conn = conn
 	c.id.Store(&id)
@@ -181,6 +191,7 @@ func connect(ctx context.Context, database string) (*pgx.Conn, error) {
 	if cfg.RuntimeParams["application_name"] == "" {
 		cfg.RuntimeParams["application_name"] = "sotto claim"
 	}
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // works through a pooler
 	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3}
 	cfg.DialFunc = (&net.Dialer{Timeout: cfg.ConnectTimeout, KeepAliveConfig: keepAlive}).DialContext
 	return pgx.ConnectConfig(ctx, cfg)

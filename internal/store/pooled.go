@@ -1,0 +1,67 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/pressly/goose/v3/lock"
+
+	"github.com/sotto-edge/sotto/internal/store/pooler"
+)
+
+// adaptToPooler reports whether the database is behind a pooler, and if so stops cfg from naming
+// prepared statements.
+func adaptToPooler(ctx context.Context, cfg *pgx.ConnConfig) (bool, error) {
+	conn, err := pgx.ConnectConfig(ctx, cfg)
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = conn.Close(ctx) }() // the socket is closed in any case
+	pooled, err := pooler.Detect(ctx, conn)
+	if err == nil && pooled && cfg.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
+		cfg.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	}
+	return pooled, err
+}
+
+// transactionLocker takes goose's migration lock in a transaction on a connection of its own, which
+// a pooler keeps on one server connection. It excludes goose's session lock as well.
+type transactionLocker struct {
+	cfg  *pgx.ConnConfig
+	conn *pgx.Conn
+}
+
+// SessionLock polls, so that waiting processes leave the pool to the one that migrates.
+func (l *transactionLocker) SessionLock(ctx context.Context, _ *sql.Conn) (err error) {
+	if l.conn, err = pgx.ConnectConfig(ctx, l.cfg); err != nil {
+		return err
+	}
+	for {
+		locked := false
+		if _, err = l.conn.Exec(ctx, `BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0`); err == nil {
+			err = l.conn.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock($1)`, lock.DefaultLockID).Scan(&locked)
+		}
+		if locked {
+			return nil
+		}
+		if err == nil {
+			_, err = l.conn.Exec(ctx, `ROLLBACK`)
+		}
+		if err != nil {
+			return errors.Join(err, l.conn.Close(ctx))
+		}
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// SessionUnlock implements lock.SessionLocker.
+func (l *transactionLocker) SessionUnlock(ctx context.Context, _ *sql.Conn) error {
+	_, err := l.conn.Exec(ctx, `ROLLBACK`)
+	return errors.Join(err, l.conn.Close(ctx))
+}
