@@ -21,6 +21,7 @@ const (
 var (
 	rows   = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE` + newest)
 	rowsBy = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE actor = ? AND (? = '' OR room = ?) AND` + newest)
+	rowsOf = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest)
 	rowsIn = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE room = ? AND` + newest)
 )
 
@@ -69,6 +70,8 @@ func (l *Log) Rows(ctx context.Context, q Query) ([]Row, error) {
 		which, args = rowsBy, []any{q.Actor, q.Room, q.Room}
 	case q.Room != "":
 		which, args = rowsIn, []any{q.Room}
+	case q.Kind != "":
+		which, args = rowsOf, []any{string(q.Kind)}
 	}
 	args = append(args, since, at, id, string(q.Kind), string(q.Kind), q.Limit)
 	var out []Row
