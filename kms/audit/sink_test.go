@@ -27,7 +27,7 @@ import (
 )
 
 // header is what comes before the structured data, RFC 5424 §6: with PRI, version, TIMESTAMP, HOSTNAME, APP-NAME, PROCID, MSGID.
-var header = regexp.MustCompile(`^<(\d{1,3})>1 (\S{20,32}) ([!-~]{1,255}) ([!-~]{1,48}) ([!-~]{1,128}) ([!-~]{1,32}) \[(.*)\]$`)
+var header = regexp.MustCompile(`^<(\d{1,3})>1 (\S{20,32}) ([!-~]{1,255}) ([!-~]{1,48}) ([!-~]{1,128}) ([!-~]{1,32}) \[((?:\\.|[^\\\]])*)\] (event=[ -~]+)$`)
 
 // parse reads a message by the grammar of RFC 5424 §6, and not by what AppendSyslog does.
 func parse(message string) (priority int, at time.Time, data map[string]string, err error) {

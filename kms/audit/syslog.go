@@ -14,8 +14,9 @@ const (
 	warning  = 4
 )
 
-// AppendSyslog appends a row as a message of RFC 5424 §6, without a frame: all of it in one element of structured data, by which the
-// chain can be checked from the receiver's copy alone. An enterprise number names whose element it is.
+// AppendSyslog appends a row as an RFC 5424 §6 message, without framing. Its fields, from which the
+// receiver can verify the chain, are one element of structured data under the enterprise number. The
+// message part repeats them as name="value" pairs, because many receivers store nothing else.
 func AppendSyslog(dst []byte, r Row, host string, enterprise int) []byte {
 	severity := informal
 	if r.Outcome != Done {
@@ -31,6 +32,7 @@ func AppendSyslog(dst []byte, r Row, host string, enterprise int) []byte {
 	dst = appendToken(dst, r.Event, 32)
 	dst = append(dst, " [audit@"...)
 	dst = strconv.AppendInt(dst, int64(enterprise), 10)
+	message := strconv.AppendQuoteToASCII([]byte("] event="), r.Event)
 	for _, f := range [...]struct{ name, value string }{
 		{"org", r.Org},
 		{"seq", strconv.FormatInt(r.Seq, 10)},
@@ -48,6 +50,7 @@ func AppendSyslog(dst []byte, r Row, host string, enterprise int) []byte {
 		if f.value == "" {
 			continue
 		}
+		message = strconv.AppendQuoteToASCII(append(message, " "+f.name+"="...), f.value)
 		dst = append(append(dst, ' '), f.name...)
 		dst = append(dst, `="`...)
 		for _, c := range f.value { // RFC 5424 §6.3.3: three characters have an escape, the others stand for themselves
@@ -58,7 +61,7 @@ func AppendSyslog(dst []byte, r Row, host string, enterprise int) []byte {
 		}
 		dst = append(dst, '"')
 	}
-	return append(dst, ']')
+	return append(dst, message...)
 }
 
 // appendToken appends printable ASCII, as headers have it, and - for nothing.
