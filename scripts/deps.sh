@@ -41,6 +41,7 @@ fi
 
 if [ "${1:-}" = operations ]; then
   apt_packages+=(caddy) # reverse proxy recipe
+  apt_packages+=(pgbouncer rsyslog rsyslog-gnutls) # connection pooler, receiver of the audit log
   apt_packages+=(debootstrap systemd-container skopeo openssh-client zsh fish) # the files of `make dist`
   [ -x .tools/helm/bin/helm ] || micromamba create -q -y -p "$PWD/.tools/helm" -c conda-forge kubernetes-helm ||
     echo "deps: helm needs micromamba and conda-forge; its tests are skipped" >&2

@@ -45,8 +45,9 @@ type ctlCommand struct {
 		List     recordingList     `cmd:"" help:"List stored recordings, newest first."`
 		Download recordingDownload `cmd:"" help:"Download a recording as one video, or as an archive of its tracks."`
 	} `cmd:"" help:"Manage recordings."`
-	Stream streamCommands `cmd:"" help:"Stream meetings to RTMP or HLS."`
-	Tokens struct {
+	Webhooks webhookCommands `cmd:"" help:"Show and resume the receivers of webhooks."`
+	Stream   streamCommands  `cmd:"" help:"Stream meetings to RTMP or HLS."`
+	Tokens   struct {
 		Join   tokensJoin   `cmd:"" help:"Issue a token for joining a room."`
 		Opener tokensOpener `cmd:"" help:"Issue a token for creating meetings."`
 	} `cmd:"" help:"Issue meeting tokens."`

@@ -50,6 +50,8 @@ type Config struct {
 	LiveStreams LiveStreams
 	// SIP serves everything under /admin/v1/sip/, after the token has been checked; nil responds with 404.
 	SIP http.Handler
+	// Webhooks serves /admin/v1/webhooks; nil has none.
+	Webhooks Webhooks
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
 	// Upgrader upgrades nodes in place; nil finds no node.
@@ -164,6 +166,7 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	operations{cfg: cfg, log: log}.register(api)
 	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
 	registerLibrary(api, operations{cfg: cfg, log: log})
+	registerWebhooks(api, operations{cfg: cfg, log: log})
 	registerLiveStreams(api, operations{cfg: cfg, log: log})
 	registerUpgrade(api, cfg.Upgrader)
 	problem.Describe(api.OpenAPI())

@@ -172,6 +172,8 @@ type Backup struct {
 // Webhooks lists the receivers of meeting events.
 type Webhooks struct {
 	URLs []string `toml:"urls" secret:"true" doc:"URLs that receive a signed POST when a meeting starts or ends, a participant joins or leaves, a recording starts or stops, a telephone call ends, or a fraud rule triggers. The signing secret is generated on first use, in the file webhook-secret in server.data_dir."`
+
+	Endpoints []WebhookEndpoint `toml:"endpoints" doc:"Receivers that follow the Standard Webhooks specification, each a [[webhooks.endpoints]] table with these keys: name; url; secrets (each signs every request, so that one can be rotated); and events (types, or prefixes that end in *; empty selects all)."`
 }
 
 // KMS selects the key service that the server relays clients to.
@@ -184,6 +186,8 @@ type KMS struct {
 	PeerRootsFile  string   `toml:"peer_roots_file" file:"read" doc:"CA certificates (PEM) trusted for federated key services, and for the servers in front of them in addition to the system roots. Empty disables federation in both directions."`
 	RootsFile      string   `toml:"roots_file" doc:"CA certificates (PEM) of a KMS that is run separately. The identity service passes them on to clients."`
 	RelayTokenFile string   `toml:"relay_token_file" file:"read" doc:"File with a token of at least 16 characters that authenticates a remote KMS when it connects to this server. The token gives no access to keys. If empty, no remote KMS may connect."`
+
+	KMSSyslog
 }
 
 // Identity selects the identity service whose accounts the server accepts.
@@ -240,7 +244,7 @@ func Default() Config {
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2},
 			SIP:        defaultSIP(),
 			Backup:     Backup{Keys: []string{}, To: []string{}, EveryHours: 1, FullHours: 24, KeepDays: 21},
-			Webhooks:   Webhooks{URLs: []string{}},
+			Webhooks:   Webhooks{URLs: []string{}, Endpoints: []WebhookEndpoint{}},
 			KMS:        KMS{Domain: "localhost", Peers: []string{}},
 			Identity:   Identity{Domain: "localhost"},
 		},

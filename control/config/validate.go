@@ -94,11 +94,8 @@ func (c Config) validate() []Problem {
 	c.SIP.validate(wrong)
 	c.Messaging.validate(wrong)
 	c.Backup.validate(wrong)
-	for _, w := range c.Webhooks.URLs {
-		if u, err := url.Parse(w); err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "https" && !(u.Scheme == "http" && isHere(u.Hostname())) {
-			wrong("webhooks.urls", "%q: want https://HOST/PATH without credentials; http is allowed only for localhost", w)
-		}
-	}
+	c.Webhooks.validate(wrong)
+	c.KMS.validateSyslog(wrong)
 	switch i := c.Identity; {
 	case i.Domain == "" && i.RelayTokenFile != "":
 		wrong("identity.relay_token_file", "set without domain: set identity.domain to the name of the remote service")

@@ -75,6 +75,11 @@ func (s Secret) sign(id, timestamp string, body []byte) string {
 	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
+// Sign returns one entry of the Webhook-Signature header for a message that is sent at a time.
+func (s Secret) Sign(id string, at time.Time, body []byte) string {
+	return s.sign(id, strconv.FormatInt(at.Unix(), 10), body)
+}
+
 // Stats are figures for operators, from the start on.
 type Stats struct {
 	Delivered int64 `metric:"delivered_total" help:"Webhook events delivered, counted once per receiver."`

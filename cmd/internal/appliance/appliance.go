@@ -290,6 +290,9 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
 	}
 	cfg.SIP, cfg.Metrics = newSIPAdmin(a.meetings), includeSIPMetrics(cfg.Metrics, a.cfg.SIP, a.dir)
+	if a.meetings.webhooks != nil {
+		cfg.Webhooks = webhookAdmin{a.meetings.webhooks}
+	}
 	cfg.RecordingLibrary, cfg.LiveStreams = a.meetings.library, a.meetings.live
 	if a.routing != nil {
 		cfg.Drains = a.replicas.drains

@@ -19,7 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/recorder/live"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -58,7 +58,7 @@ type meetings struct {
 	library    *library.Library
 	live       *live.Manager
 	phones     *phones
-	webhooks   *webhook.Sender // nil: no webhooks
+	webhooks   *outbox.Outbox // nil: no webhooks
 	service    *signaling.Service
 	activity   activityLog
 	watching   *run.Group      // records TURN refusals; nil: TURN is disabled
@@ -141,7 +141,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 			signals.Connector = newConnector(m, cfg, dir)
 		}
 	}
-	if m.webhooks, err = newWebhooks(cfg.Webhooks, dir, successor, log, metrics); err != nil {
+	if m.webhooks, err = newWebhooks(cfg.Webhooks, m.store, dir, successor, log, metrics); err != nil {
 		return nil, fmt.Errorf("webhooks: %w", err)
 	}
 	signals.Witness = m.activity

@@ -66,6 +66,11 @@ func kmsService(all config.Config, data string) supervisor.Service {
 	if cfg.PeerRootsFile != "" {
 		args = append(args, "--peers="+cfg.PeerRootsFile)
 	}
+	for _, flag := range [][2]string{{"--syslog=", cfg.Syslog}, {"--syslog-roots=", cfg.SyslogRootsFile}, {"--syslog-cert=", cfg.SyslogCertFile}} {
+		if flag[1] != "" {
+			args = append(args, flag[0]+flag[1])
+		}
+	}
 	for _, p := range cfg.Peers {
 		args = append(args, "--peer="+p)
 	}

@@ -1,0 +1,214 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+var (
+	getState = Domain.Query(`SELECT due, failures, failing_since, last_error, gone FROM webhook_endpoint WHERE id = ?`)
+	putState = Domain.Query(`INSERT INTO webhook_endpoint (id, due, failures, failing_since, last_error, gone) VALUES (?, ?, ?, ?, ?, ?)
+		ON CONFLICT (id) DO UPDATE SET due = excluded.due, failures = excluded.failures, failing_since = excluded.failing_since, last_error = excluded.last_error, gone = excluded.gone`)
+	getNextEvent  = Domain.Query(`SELECT id, created, due, attempts, body FROM webhook_event WHERE endpoint = ? ORDER BY due, id LIMIT 1`)
+	postponeEvent = Domain.Query(`UPDATE webhook_event SET due = ?, attempts = ? WHERE endpoint = ? AND id = ?`)
+	deleteEvent   = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND id = ?`)
+	deleteExpired = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND created < ?`)
+	deleteQueue   = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ?`)
+)
+
+const (
+	// leaseMargin is added to the request timeout for the time in which other processes do not send.
+	leaseMargin = 5 * time.Second
+	// pollInterval bounds the wait for the events of a process that has failed.
+	pollInterval = 30 * time.Second
+	maxPause     = 5 * time.Minute // of an endpoint, unless it asks for more
+	// maxDelay bounds Retry-After and the schedule. A later due time comes from a wrong clock.
+	maxDelay = 27 * time.Hour
+
+	orderedRetention  = time.Hour
+	standardRetention = 4 * 24 * time.Hour
+)
+
+// retrySchedule is the example schedule of the specification: ten attempts in about three days.
+var retrySchedule = []time.Duration{
+	5 * time.Second, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 5 * time.Hour, 10 * time.Hour, 14 * time.Hour, 20 * time.Hour, 24 * time.Hour,
+}
+
+func addJitter(d time.Duration) time.Duration { return d + rand.N(d/10) }
+
+// courier delivers the queue of one endpoint.
+type courier struct {
+	Endpoint
+	outbox *Outbox
+	wake   chan struct{}
+	log    *slog.Logger
+}
+
+// state is a row of webhook_endpoint.
+type state struct {
+	due, failures, failingSince int64
+	lastError, gone             string
+}
+
+func (c *courier) readState(tx *store.Tx) (s state, err error) {
+	if err = tx.One(getState, []any{c.id()}, &s.due, &s.failures, &s.failingSince, &s.lastError, &s.gone); errors.Is(err, store.ErrNone) {
+		err = nil
+	}
+	return s, err
+}
+
+func (c *courier) writeState(tx *store.Tx, s state) error {
+	_, err := tx.Exec(putState, c.id(), s.due, s.failures, s.failingSince, s.lastError, s.gone)
+	return err
+}
+
+func (c *courier) run(ctx context.Context) {
+	for last := false; ctx.Err() == nil; {
+		wait, err := c.deliverNext(ctx)
+		if err != nil && ctx.Err() == nil {
+			c.log.Warn("webhook queue unavailable", "err", err)
+			wait = pollInterval
+		}
+		if wait == 0 {
+			continue
+		}
+		if last {
+			return
+		}
+		select {
+		case <-c.wake:
+		case <-time.After(min(wait, pollInterval)):
+		case <-c.outbox.written:
+			last = true
+		}
+	}
+}
+
+// deliverNext makes one attempt, or returns how long there is nothing to do.
+func (c *courier) deliverNext(ctx context.Context) (wait time.Duration, err error) {
+	var e event
+	if err := c.outbox.cfg.Store.Update(ctx, func(tx *store.Tx) (err error) {
+		e, wait, err = c.lease(tx, time.Now())
+		return err
+	}); err != nil || wait > 0 {
+		return wait, err
+	}
+	r := c.post(ctx, e)
+	var dropped int64
+	var before state
+	// A request that shutdown has interrupted only gives the lease back.
+	interrupted := r.status == 0 && ctx.Err() != nil
+	if err := c.outbox.cfg.Store.Update(c.outbox.writeCtx, func(tx *store.Tx) (err error) {
+		if before, err = c.readState(tx); err != nil {
+			return err
+		}
+		s := before
+		if s.due = 0; !interrupted {
+			if dropped, err = c.settle(tx, &s, e, r, time.Now()); err != nil {
+				return err
+			}
+		}
+		return c.writeState(tx, s)
+	}); err != nil || interrupted {
+		return 0, err
+	}
+	c.report(r, before, dropped)
+	return 0, nil
+}
+
+// lease returns the next event and reserves the endpoint for its request.
+func (c *courier) lease(tx *store.Tx, now time.Time) (e event, wait time.Duration, err error) {
+	var due int64
+	if err := tx.One(getNextEvent, []any{c.id()}, &e.id, &e.created, &due, &e.attempts, &e.body); errors.Is(err, store.ErrNone) {
+		return e, pollInterval, nil
+	} else if err != nil {
+		return e, 0, err
+	}
+	s, err := c.readState(tx)
+	if err != nil {
+		return e, 0, err
+	}
+	if s.gone == c.hashURL() {
+		_, err := tx.Exec(deleteQueue, c.id())
+		return e, pollInterval, err
+	}
+	if e.attempts == 0 { // its time may be that of another node's clock
+		due = 0
+	}
+	if wait = store.Time(max(due, s.due)).Sub(now); wait > 0 && wait <= maxDelay {
+		return e, wait, nil
+	}
+	s.due = store.Micros(now.Add(c.timeout() + leaseMargin))
+	return e, 0, c.writeState(tx, s)
+}
+
+func (c *courier) isRefusal(r result) bool {
+	return c.isOrdered() && r.status/100 == 4 && r.status != http.StatusRequestTimeout && r.status != http.StatusTooManyRequests
+}
+
+// settle records the result of an attempt, and returns the number of events that it gave up.
+func (c *courier) settle(tx *store.Tx, s *state, e event, r result, now time.Time) (dropped int64, err error) {
+	switch {
+	case r.err == nil || c.isRefusal(r):
+		*s = state{lastError: r.describe()}
+		_, err := tx.Exec(deleteEvent, c.id(), e.id)
+		return 0, err
+	case r.status == http.StatusGone:
+		*s = state{gone: c.hashURL(), lastError: r.describe()}
+		return tx.Exec(deleteQueue, c.id())
+	}
+	if s.failures++; s.failures == 1 {
+		s.failingSince = store.Micros(now)
+	}
+	s.lastError = r.describe()
+	pause := r.retryAfter
+	if c.isOrdered() || r.isOverload() {
+		pause = max(pause, addJitter(min(time.Second<<min(s.failures-1, 16), maxPause)))
+	}
+	s.due = store.Micros(now.Add(pause))
+
+	retention := orderedRetention
+	if !c.isOrdered() { // the event waits alone, so that one that always fails blocks no other
+		if retention = standardRetention; int(e.attempts) >= len(retrySchedule) {
+			dropped, err = tx.Exec(deleteEvent, c.id(), e.id)
+		} else {
+			_, err = tx.Exec(postponeEvent, store.Micros(now.Add(addJitter(retrySchedule[e.attempts]))), e.attempts+1, c.id(), e.id)
+		}
+	}
+	// The time in which the appliance was down does not count against the receiver.
+	if limit := store.Micros(now.Add(-retention)); err == nil && s.failingSince < limit {
+		var expired int64
+		expired, err = tx.Exec(deleteExpired, c.id(), limit)
+		dropped += expired
+	}
+	return dropped, err
+}
+
+// report counts an attempt, and logs changes of the endpoint's health.
+func (c *courier) report(r result, before state, dropped int64) {
+	o := c.outbox
+	o.givenUp.Add(dropped)
+	if r.err == nil {
+		if o.delivered.Add(1); before.lastError != "" {
+			c.log.Info("webhook: delivery resumed")
+		}
+		return
+	}
+	if o.failures.Add(1); c.isRefusal(r) {
+		o.refused.Add(1)
+	}
+	switch {
+	case r.status == http.StatusGone && !c.isOrdered():
+		c.log.Error("webhook: endpoint disabled, because it answered 410; resume it with `sotto ctl webhooks enable`", "dropped", dropped)
+	case dropped > 0:
+		c.log.Error("webhook: events given up", "dropped", dropped, "error", r.err)
+	case before.lastError == "":
+		c.log.Warn("webhook: delivery failed", "error", r.err)
+	}
+}

@@ -1,0 +1,262 @@
+// Package outbox delivers webhooks from a queue in the database, signed according to Standard
+// Webhooks 1.0.0 (https://www.standardwebhooks.com).
+//
+// Create an [Outbox] with [New] and call [Outbox.Send].
+//
+// Guarantees:
+//   - Send never blocks; the event is written at once, and from then on survives a restart.
+//   - Delivery is at least once. An endpoint has one request in flight, however many processes share
+//     the database, and any of them delivers the events of the others.
+//   - Dropped events are counted.
+//   - Nothing of a URL but its host is logged or stored.
+package outbox
+
+import (
+	"context"
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+//go:embed migrations
+var migrations embed.FS
+
+// Domain holds the tables of this package.
+var Domain = store.NewDomain("webhooks", migrations)
+
+var (
+	insertEvent = Domain.Query(`INSERT INTO webhook_event (endpoint, id, created, due, attempts, body) VALUES (?, ?, ?, ?, 0, ?) ON CONFLICT (endpoint, id) DO NOTHING`)
+	countEvents = Domain.Query(`SELECT count(*) FROM webhook_event WHERE endpoint = ?`)
+	listQueues  = Domain.Query(`SELECT endpoint, max(created) FROM webhook_event GROUP BY endpoint`)
+)
+
+const (
+	maxUnwritten = 10_000 // events in memory while the database is unavailable
+	// shutdownGrace is how long Close delivers, and then how long it writes.
+	shutdownGrace = 2 * time.Second
+	// abandonedAfter is the age at which the queue of an endpoint that is no longer configured is deleted.
+	abandonedAfter = 7 * 24 * time.Hour
+)
+
+// ErrNoEndpoint is returned for a name that is not configured.
+var ErrNoEndpoint = errors.New("outbox: no such endpoint")
+
+// Config configures an Outbox.
+type Config struct {
+	Store     *store.Store // has Domain; close it after the Outbox
+	Endpoints []Endpoint
+	Transport http.RoundTripper // default: http.DefaultTransport
+	Log       *slog.Logger
+}
+
+// Outbox queues and delivers events. It is safe for concurrent use.
+type Outbox struct {
+	cfg      Config
+	couriers []*courier
+
+	writeCtx, deliverCtx     context.Context
+	stopWrites, stopDelivery context.CancelFunc
+	writer, delivery         sync.WaitGroup
+	written                  chan struct{} // closed when the writer has ended
+	closing                  chan struct{}
+	closeOnce                sync.Once
+	queued                   chan struct{}
+
+	mu        sync.Mutex
+	unwritten []event
+	last      int64 // creation time of the last event
+
+	delivered, failures, refused, givenUp atomic.Int64
+}
+
+type event struct {
+	id, kind          string
+	created, attempts int64
+	body              []byte
+}
+
+// New starts to deliver, beginning with the events that earlier processes have left.
+func New(cfg Config) *Outbox {
+	if cfg.Transport == nil {
+		cfg.Transport = http.DefaultTransport
+	}
+	o := &Outbox{cfg: cfg, closing: make(chan struct{}), written: make(chan struct{}), queued: make(chan struct{}, 1)}
+	o.writeCtx, o.stopWrites = context.WithCancel(context.Background())
+	o.deliverCtx, o.stopDelivery = context.WithCancel(context.Background())
+	for _, e := range cfg.Endpoints {
+		c := &courier{outbox: o, Endpoint: e, wake: make(chan struct{}, 1), log: cfg.Log.With("endpoint", e.id(), "host", e.host())}
+		o.couriers = append(o.couriers, c)
+		o.delivery.Go(func() { c.run(o.deliverCtx) })
+	}
+	o.writer.Go(func() {
+		defer close(o.written)
+		o.write(o.writeCtx)
+	})
+	return o
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// Send queues an event, whose data is encoded as JSON.
+func (o *Outbox) Send(kind string, at time.Time, data any) error {
+	body, err := json.Marshal(struct {
+		Type      string    `json:"type"`
+		Timestamp time.Time `json:"timestamp"`
+		Data      any       `json:"data"`
+	}{kind, at.UTC(), data})
+	if err != nil {
+		return fmt.Errorf("outbox: %w", err)
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.unwritten) >= maxUnwritten {
+		o.givenUp.Add(1)
+		return nil
+	}
+	o.last = max(o.last+1, store.Micros(time.Now())) // distinct, because it orders the queue
+	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body})
+	signal(o.queued)
+	return nil
+}
+
+func (o *Outbox) write(ctx context.Context) {
+	if err := o.cfg.Store.Update(ctx, o.deleteAbandoned); err != nil && ctx.Err() == nil {
+		o.cfg.Log.Warn("webhook queues not pruned", "err", err)
+	}
+	for last := false; !last; {
+		select {
+		case <-o.queued:
+		case <-o.closing:
+			last = true
+		}
+		for err := o.flush(ctx); err != nil; err = o.flush(ctx) {
+			o.cfg.Log.Warn("webhooks not written to the database", "err", err)
+			select {
+			case <-time.After(5 * time.Second):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+func (o *Outbox) deleteAbandoned(tx *store.Tx) error {
+	abandoned := map[string]bool{}
+	_, err := store.All(tx, listQueues, nil, func(row store.Row) (endpoint string, err error) {
+		var newest int64
+		err = row.Scan(&endpoint, &newest)
+		abandoned[endpoint] = time.Since(store.Time(newest)) > abandonedAfter
+		return endpoint, err
+	})
+	for _, c := range o.couriers {
+		delete(abandoned, c.id())
+	}
+	for endpoint, old := range abandoned {
+		if old && err == nil {
+			_, err = tx.Exec(deleteQueue, endpoint)
+		}
+	}
+	return err
+}
+
+func (o *Outbox) flush(ctx context.Context) error {
+	o.mu.Lock()
+	events := o.unwritten
+	o.mu.Unlock()
+	if len(events) == 0 {
+		return nil
+	}
+	if err := o.cfg.Store.Update(ctx, func(tx *store.Tx) error {
+		for _, c := range o.couriers {
+			for _, e := range events {
+				if !c.wants(e.kind) {
+					continue
+				}
+				if _, err := tx.Exec(insertEvent, c.id(), e.id, e.created, e.created, e.body); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	o.mu.Lock()
+	o.unwritten = append([]event(nil), o.unwritten[len(events):]...)
+	o.mu.Unlock()
+	for _, c := range o.couriers {
+		signal(c.wake)
+	}
+	return nil
+}
+
+// Status is the state of an endpoint.
+type Status struct {
+	ID, Host  string
+	Disabled  bool
+	Queued    int64
+	LastError string // empty after a success
+}
+
+// List returns the state of all endpoints.
+func (o *Outbox) List(ctx context.Context) (list []Status, err error) {
+	err = o.cfg.Store.View(ctx, func(tx *store.Tx) error {
+		list = nil
+		for _, c := range o.couriers {
+			s, err := c.readState(tx)
+			status := Status{ID: c.id(), Host: c.host(), Disabled: s.gone == c.hashURL(), LastError: s.lastError}
+			if err := errors.Join(err, tx.One(countEvents, []any{c.id()}, &status.Queued)); err != nil {
+				return err
+			}
+			list = append(list, status)
+		}
+		return nil
+	})
+	return list, err
+}
+
+// Enable resumes an endpoint that is disabled or paused.
+func (o *Outbox) Enable(ctx context.Context, endpoint string) error {
+	for _, c := range o.couriers {
+		if c.id() == endpoint {
+			defer signal(c.wake)
+			return o.cfg.Store.Update(ctx, func(tx *store.Tx) error { return c.writeState(tx, state{}) })
+		}
+	}
+	return ErrNoEndpoint
+}
+
+// Stats returns the counters of this process.
+func (o *Outbox) Stats() webhook.Stats {
+	return webhook.Stats{Delivered: o.delivered.Load(), Failures: o.failures.Load(), Refused: o.refused.Load(), GivenUp: o.givenUp.Load()}
+}
+
+// Close writes the remaining events and delivers for up to two seconds; the rest waits in the
+// database. It may be called twice.
+func (o *Outbox) Close() {
+	o.closeOnce.Do(func() {
+		close(o.closing)
+		delivery, writes := time.AfterFunc(shutdownGrace, o.stopDelivery), time.AfterFunc(2*shutdownGrace, o.stopWrites)
+		o.writer.Wait()
+		o.delivery.Wait()
+		delivery.Stop()
+		writes.Stop()
+		o.stopDelivery()
+		o.stopWrites()
+	})
+}
