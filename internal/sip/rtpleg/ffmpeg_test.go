@@ -25,7 +25,7 @@ func (p *sharedTone) ProcessFrame(in, out []int16) {
 }
 
 // TestFFmpeg exchanges RTP and SRTP with ffmpeg, which has its own implementation of both, on the
-// real clock.
+// real clock (TR8).
 func TestFFmpeg(t *testing.T) {
 	for _, c := range []struct{ encoder, payloadType, rtpmap, rate, suite string }{
 		{"pcm_mulaw", "0", "PCMU/8000", "8000", "AES_CM_128_HMAC_SHA1_80"},
@@ -63,8 +63,8 @@ func TestFFmpeg(t *testing.T) {
 				args, url = append(args, "-srtp_out_suite", c.suite, "-srtp_out_params", testKey), "s"+url
 			}
 			audiotest.RunFFmpeg(t, nil, append(args, url)...)
-			waitFor(t, "ffmpeg's tone", func() bool { return tone.heard.Load() >= 5 })
-			if s := e.Stats(); s.PacketsReceived < 40 || s.PacketsLost != 0 || s.SRTPProfile != c.suite {
+			waitFor(t, "ffmpeg's tone", func() bool { return tone.heard.Load() >= 5 && e.Stats().PacketsReceived >= 40 })
+			if s := e.Stats(); s.PacketsLost != 0 || s.SRTPProfile != c.suite {
 				t.Errorf("stats = %+v", s)
 			}
 		})

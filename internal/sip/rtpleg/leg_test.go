@@ -88,6 +88,7 @@ func TestRefreshChangesNothing(t *testing.T) {
 	})
 }
 
+// C13: hold.
 func TestHoldAndResume(t *testing.T) {
 	forEachKeyExchange(t, func(t *testing.T, _ string, cfg Config) {
 		r := newRig(t)
@@ -217,6 +218,7 @@ func TestWrongFingerprintFailsTheCall(t *testing.T) {
 	}
 }
 
+// TR8: forged, replayed and unencrypted packets are rejected.
 func TestSRTPSuites(t *testing.T) {
 	for _, suite := range cryptoSuites {
 		for parameters, mki := range map[string]string{"": "", "|2^31|258:4": "\x00\x00\x01\x02"} {
@@ -352,6 +354,7 @@ func (p *phone) makeEvent(key byte, timestamp uint32, duration uint16, marker, e
 	return p.marshal(header, binary.BigEndian.AppendUint16(payload, duration))
 }
 
+// C13: DTMF.
 func TestDTMF(t *testing.T) {
 	r := newRig(t)
 	e, p := r.newEndpoint(440, Config{}), r.newPhone("127.0.0.1")
