@@ -145,6 +145,7 @@ test('swapped senders are reported', { skip: unless('e2ee'), timeout }, async ()
   await warns(ann, 'comes from another participant')
 })
 
+// N5
 test('chat that is altered, replayed or attributed to another author is not shown', { timeout }, async () => {
   const [ann, ben] = await meet(['Ben'])
   await ann.do(() => window.sotto.chat('I agree'))

@@ -41,21 +41,23 @@ function keepAudio() {
   })
 }
 
-/** Starts baresip, which calls the meeting and plays a tone until the test ends. */
-function dialIn(t, code) {
+/** Runs baresip until the test ends. It plays a tone in any call. */
+function startPhone(t, account, ...args) {
   const dir = mkdtempSync(join(tmpdir(), 'sotto-phone-'))
-  writeFileSync(join(dir, 'accounts'), '<sip:+14155550123@198.18.0.1>;regint=0\n')
+  writeFileSync(join(dir, 'accounts'), `${account}\n`)
   writeFileSync(join(dir, 'config'), [
     'sip_listen 198.18.0.1:0', 'net_interface 198.18.0.1', 'dns_server 127.0.0.1:9', `audio_source ausine,${phoneTone}`, 'audio_player aubridge,nil',
     'audio_alert aubridge,alert', 'ausrc_srate 48000', 'ausrc_channels 2', 'module_path /usr/lib/baresip/modules',
     'module g711.so', 'module ausine.so', 'module aubridge.so', 'module_app account.so', 'module_app menu.so', '',
   ].join('\n'))
-  const phone = spawn('baresip', ['-f', dir, '-4', '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1`], { stdio: 'ignore' })
+  const phone = spawn('baresip', ['-f', dir, '-4', ...args], { stdio: 'ignore' })
   t.after(() => {
     phone.kill('SIGKILL')
     rmSync(dir, { recursive: true })
   })
 }
+
+const dialIn = (t, code) => startPhone(t, '<sip:+14155550123@198.18.0.1>;regint=0', '-e', `/dial sip:${code.replaceAll('-', '')}@198.18.0.1`)
 
 async function host(t) {
   const ann = await cr.person('Ann', `${server.url}/?lang=en&name=Ann`, { tone: 523, hue: 200, ...small, prepare: tapWith(keepAudio) })
@@ -125,4 +127,32 @@ test('a caller that no host admits causes an announced fallback, and the same se
   await ann.page.waitForSelector('.strip.encryption:has-text("has dialed in by phone")', { timeout: 60_000 })
   await hearsPhone(ann)
   assert.deepEqual((await findSecrets(ann)).node, ['chat', 'frames'])
+})
+
+test('a host calls a phone from the participant list, and the meeting stays encrypted', options, async (t) => {
+  const password = randomUUID()
+  writeFileSync(join(server.data, 'password'), password)
+  for (const [name, mode] of [['absent', 'manual'], ['desk', 'auto']]) {
+    const ctl = spawnSync(server.binary, ['ctl', '-data', server.data, 'sip', 'accounts', 'set', name, `password_file=${join(server.data, 'password')}`, 'allow_md5=true'])
+    assert.equal(ctl.status, 0, String(ctl.stderr))
+    startPhone(t, `<sip:${name}@198.18.0.1>;auth_pass=${password};answermode=${mode}`)
+  }
+  await until('the phones are registered', async () => (await server.get('/admin/v1/sip/registrations')).registrations.length === 2)
+  const { ann } = await host(t)
+  await ann.do(() => window.sotto.state.panel || window.sotto.panel('people'))
+  const dial = async (number) => {
+    await ann.page.click('[data-action=dial-in]')
+    await ann.page.fill('#dial-number', number)
+    await ann.page.click('[data-action=dial]')
+  }
+  await dial('12')
+  await ann.page.click('[data-call=invalid-number] [data-action=dismiss-call]')
+  await dial('absent')
+  await ann.page.click('[data-call=ringing] [data-action=cancel-call]')
+  await ann.page.waitForSelector('.calls', { state: 'hidden' })
+  await dial('desk')
+  await lock(ann, 'connector')
+  await hearsPhone(ann)
+  assert.ok(await ann.page.isHidden('.calls'))
+  assert.deepEqual((await ann.encryption()).alarms, [])
 })

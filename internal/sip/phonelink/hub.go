@@ -10,7 +10,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"net/http/httputil"
 	"slices"
 	"strings"
 	"sync"
@@ -131,21 +130,6 @@ func (h *Hub) Gateways() []http.RoundTripper {
 		transports[i] = adminTransport{g.client}
 	}
 	return transports
-}
-
-// ServeAdmin passes an authenticated request to the first of Gateways and streams the response. If
-// it returns an error, it has written nothing.
-func (h *Hub) ServeAdmin(w http.ResponseWriter, r *http.Request) (err error) {
-	gateways := h.Gateways()
-	if len(gateways) == 0 {
-		return ErrNoGateway
-	}
-	(&httputil.ReverseProxy{
-		Transport: gateways[0], Rewrite: func(*httputil.ProxyRequest) {},
-		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
-		ErrorLog:     slog.NewLogLogger(h.cfg.Log.Handler(), slog.LevelDebug),
-	}).ServeHTTP(w, r)
-	return err
 }
 
 // Stats returns the current metrics.

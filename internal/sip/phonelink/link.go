@@ -50,8 +50,8 @@ type Config struct {
 // Handlers serve the appliance's requests. Both are optional.
 type Handlers struct {
 	Dialer Dialer
-	// Admin gets the requests that were passed to Hub.ServeAdmin, with their path, query and body.
-	// The appliance has authenticated them.
+	// Admin gets the requests that are sent through Hub.Gateways, which the appliance has
+	// authenticated.
 	Admin http.Handler
 }
 

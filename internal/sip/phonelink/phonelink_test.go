@@ -164,14 +164,6 @@ func TestSeveralGateways(t *testing.T) {
 
 func TestAdminRequestsAreStreamed(t *testing.T) {
 	a := newAppliance(t)
-	newRequest := func() *http.Request {
-		r := httptest.NewRequest(http.MethodPut, "/admin/v1/sip/trunks/a%2Fb?x=1", strings.NewReader("body"))
-		r.Header.Set("Authorization", "Bearer admin")
-		return r
-	}
-	if err := a.hub.Load().ServeAdmin(httptest.NewRecorder(), newRequest()); !errors.Is(err, ErrNoGateway) {
-		t.Errorf("without a gateway: %v", err)
-	}
 	padding := strings.Repeat("x", 8<<20)
 	a.connect(testToken, Handlers{Admin: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -179,8 +171,14 @@ func TestAdminRequestsAreStreamed(t *testing.T) {
 		_, _ = io.WriteString(w, r.Method+" "+r.URL.RequestURI()+" "+string(body)+r.Header.Get("Authorization")+padding)
 	})})
 	a.await("the gateway", func(h *Hub) bool { return h.Stats().Gateways == 1 })
-	w := httptest.NewRecorder()
-	if err := a.hub.Load().ServeAdmin(w, newRequest()); err != nil || w.Code != http.StatusCreated || w.Body.String() != "PUT /admin/v1/sip/trunks/a%2Fb?x=1 body"+padding {
-		t.Errorf("got %v, %d, %.80s", err, w.Code, w.Body)
+	request := httptest.NewRequest(http.MethodPut, "/admin/v1/sip/trunks/a%2Fb?x=1", strings.NewReader("body"))
+	request.Header.Set("Authorization", "Bearer admin")
+	response, err := a.hub.Load().Gateways()[0].RoundTrip(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if body, err := io.ReadAll(response.Body); response.StatusCode != http.StatusCreated || string(body) != "PUT /admin/v1/sip/trunks/a%2Fb?x=1 body"+padding {
+		t.Errorf("got %d, %.80s, %v", response.StatusCode, body, err)
 	}
 }
