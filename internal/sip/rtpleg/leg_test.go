@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -478,7 +479,10 @@ type echoProcessor struct{}
 func (echoProcessor) ProcessFrame(in, out []int16) { copy(out, in) }
 
 func TestTickDoesNotAllocate(t *testing.T) {
-	forEachKeyExchange(t, func(t *testing.T, _ string, cfg Config) {
+	forEachKeyExchange(t, func(t *testing.T, name string, cfg Config) {
+		if info, ok := debug.ReadBuildInfo(); ok && name == "sdes" && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+			t.Skip("AES-CM uses a sync.Pool, which drops buffers under the race detector")
+		}
 		r := newRig(t)
 		a, b := r.newEndpoint(440, cfg), r.newEndpoint(1000, cfg)
 		r.negotiate(a, b)
