@@ -83,7 +83,7 @@ func (e *roomEncryption) nextChange() <-chan struct{} {
 func (e *roomEncryption) join(sess *Session) {
 	e.capable[string(sess.participant)] = sess
 	if sponsor := sess.principal.telephone.sponsor; sponsor != "" {
-		e.group.JoinTelephone(string(sess.participant), sponsor)
+		group.JoinTelephone(e.group, string(sess.participant), sponsor)
 		return
 	}
 	e.group.Join(string(sess.participant))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -114,7 +115,7 @@ func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) 
 	if rejoining {
 		t.sponsor, t.admission = r.lobby.decisions.FindSponsor(p.Person(), time.Now())
 	}
-	if !r.encryption.group.CanSponsor(t.sponsor) {
+	if !group.CanSponsor(r.encryption.group, t.sponsor) {
 		return telephone{is: true}, nil
 	}
 	return t, nil
@@ -124,7 +125,7 @@ func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) 
 // room's lock is held.
 func checkTelephone(r *room, t telephone) *wire.Error {
 	switch g := r.encryption.group; {
-	case g.RefusesConnectors() || r.encryption.percMeeting() != "":
+	case group.RefusesConnectors(g) || r.encryption.percMeeting() != "":
 		return refuse(wire.Forbidden, "the encryption of this meeting admits no telephone", "")
 	case t.sponsor == "" && g.CheckCause(wire.FallbackTelephone) != nil:
 		return refuse(wire.InLobby, "a host must admit a telephone to an end-to-end encrypted meeting", "send knock and wait")
@@ -138,7 +139,7 @@ func endStrandedTelephones(e *roomEncryption) {
 	if e.room.closed || e.room.departed.Load() { // a telephone must not rejoin a meeting that is ending
 		return
 	}
-	for _, participant := range e.group.ListStrandedTelephones() {
+	for _, participant := range group.ListStrandedTelephones(e.group) {
 		if sess := e.capable[participant]; sess != nil {
 			e.room.svc.work.Go(func() {
 				sess.end(ending{reason: wire.LeftError, code: wire.CloseExpired, text: "a host must admit the telephone again"})

@@ -145,8 +145,8 @@ test('a host calls a phone from the participant list, and the meeting stays encr
     await ann.page.fill('#dial-number', number)
     await ann.page.click('[data-action=dial]')
   }
-  await dial('12')
-  await ann.page.click('[data-call=invalid-number] [data-action=dismiss-call]')
+  await dial('+1 202 555 0100') // the policy allows no country
+  await ann.page.click('[data-call=not-allowed] [data-action=dismiss-call]')
   await dial('absent')
   await ann.page.click('[data-call=ringing] [data-action=cancel-call]')
   await ann.page.waitForSelector('.calls', { state: 'hidden' })

@@ -52,8 +52,7 @@ type meetings struct {
 	keys       *relay.Relay  // nil: no KMS
 	identity   *identityLink // nil: no identity service
 	steering   steering
-	streams    *icetcp.Server // nil: no ICE-TCP
-	streaming  sync.WaitGroup
+	iceTCP     iceTCPServer
 	recorder   *record.Recorder // nil: recording is disabled
 	library    *library.Library
 	live       *live.Manager
@@ -268,16 +267,21 @@ func (m *meetings) startTURN(ctx context.Context, cfg config.Config, cert *tlsce
 	return nil
 }
 
+type iceTCPServer struct {
+	server  *icetcp.Server // nil: no ICE-TCP
+	serving sync.WaitGroup
+}
+
 // serveICETCP accepts media over TCP.
 func (m *meetings) serveICETCP(port *tcpmux.Mux, log *slog.Logger, metrics *obs.Metrics) {
-	m.streams = icetcp.New(icetcp.Config{Receiver: m.node})
-	m.node.Carry(udp.Stream, m.streams)
-	m.streaming.Go(func() {
-		if err := m.streams.Serve(port.ICE); err != nil {
+	m.iceTCP.server = icetcp.New(icetcp.Config{Receiver: m.node})
+	m.node.Carry(udp.Stream, m.iceTCP.server)
+	m.iceTCP.serving.Go(func() {
+		if err := m.iceTCP.server.Serve(port.ICE); err != nil {
 			log.Error("ICE-TCP listener failed", "err", err)
 		}
 	})
-	obs.Expose(metrics, "sotto_ice_tcp", func() (icetcp.Stats, error) { return m.streams.Stats(), nil })
+	obs.Expose(metrics, "sotto_ice_tcp", func() (icetcp.Stats, error) { return m.iceTCP.server.Stats(), nil })
 }
 
 func exposeQualityScores(metrics *obs.Metrics, node *sfu.Node) {
@@ -343,9 +347,9 @@ func (m *meetings) close() error {
 	if m.public != nil {
 		m.public.close()
 	}
-	if m.streams != nil {
-		errs = append(errs, m.streams.Close())
-		m.streaming.Wait()
+	if m.iceTCP.server != nil {
+		errs = append(errs, m.iceTCP.server.Close())
+		m.iceTCP.serving.Wait()
 	}
 	if m.node != nil {
 		errs = append(errs, m.node.Close(), m.steering.close())

@@ -14,7 +14,7 @@ func (m *member) isConnector() bool { return m.sponsor != "" }
 // CheckConnector returns the error that JoinConnector would return.
 func (g *Group) CheckConnector(sponsor string) *wire.Error {
 	switch {
-	case g.RefusesConnectors():
+	case RefusesConnectors(g):
 		return &wire.Error{Code: wire.Forbidden, Message: "a Zero-Trust meeting admits no connector, so it cannot be recorded"}
 	case g.hasRecorder():
 		return &wire.Error{Code: wire.Conflict, Message: "the meeting is already being recorded"}

@@ -6,23 +6,23 @@ import "github.com/sotto-edge/sotto/signaling/wire"
 // for it, and it follows a fallback to plaintext.
 
 // RefusesConnectors reports whether the policy is, or is becoming, Zero-Trust.
-func (g *Group) RefusesConnectors() bool { return g.policy.ZeroTrust || g.reserved.ZeroTrust }
+func RefusesConnectors(g *Group) bool { return g.policy.ZeroTrust || g.reserved.ZeroTrust }
 
 // CanSponsor reports whether a participant's client can add a telephone.
-func (g *Group) CanSponsor(id string) bool {
+func CanSponsor(g *Group, id string) bool {
 	m := g.find(id)
 	return m != nil && !m.isConnector() && g.policy.Level != wire.EncryptionOff
 }
 
 // JoinTelephone is Join for a telephone. Only the sponsor is asked to add its leaf.
-func (g *Group) JoinTelephone(id, sponsor string) {
+func JoinTelephone(g *Group, id, sponsor string) {
 	g.Join(id)
 	m := g.find(id)
 	m.sponsor, m.telephone = sponsor, true
 }
 
 // ListStrandedTelephones returns the telephones without a leaf whose sponsor has left or refuses them.
-func (g *Group) ListStrandedTelephones() []string {
+func ListStrandedTelephones(g *Group) []string {
 	return g.selectIDs(func(m *member) bool {
 		return m.telephone && !m.hasLeaf && (m.refusals >= maxRefusals || g.find(m.sponsor) == nil)
 	})
