@@ -13,7 +13,6 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
 	"github.com/sotto-edge/sotto/internal/run"
-	"github.com/sotto-edge/sotto/internal/sip/store"
 )
 
 type sipCommands struct {
@@ -195,11 +194,11 @@ func (sipBlocksList) Run(c *ctlCommand, env environment) error {
 
 // Run adds a block.
 func (v sipBlocksAdd) Run(c *ctlCommand, env environment) error {
-	block := store.Block{Kind: v.Kind, Value: v.Value, Reason: v.Reason}
+	block := sipapi.BlockTerms{Reason: v.Reason}
 	if v.For != 0 {
 		block.ExpiresAt = time.Now().Add(v.For).UTC()
 	}
-	return c.call(env, http.MethodPost, c.SIP.buildPath(nil, "blocks"), block, nil, printLine("blocked"))
+	return c.call(env, http.MethodPut, c.SIP.buildPath(nil, "blocks", v.Kind, v.Value), block, nil, printLine("blocked"))
 }
 
 // Run deletes a block.

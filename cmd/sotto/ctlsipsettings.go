@@ -228,7 +228,7 @@ func applySettings(target any, assignments []string) error {
 	return nil
 }
 
-// readSettingFile returns a file's text without a byte order mark or the final line break.
+// readSettingFile returns a file's text without a byte order mark or surrounding white space.
 func readSettingFile(name string) (string, error) {
 	const maxBytes = 64 << 10
 	f, err := os.Open(name)
@@ -237,7 +237,7 @@ func readSettingFile(name string) (string, error) {
 	}
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
-	text := strings.TrimRight(strings.TrimPrefix(string(content), "\ufeff"), "\r\n")
+	text := strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff"))
 	switch {
 	case err != nil:
 		return "", err

@@ -16,7 +16,7 @@ type SIP struct {
 	CertFile      string   `toml:"cert_file" file:"read" doc:"Certificate chain (PEM) for SIP over TLS. If empty, a child gateway uses the HTTPS certificate and a separate one a self-signed certificate."`
 	KeyFile       string   `toml:"key_file" file:"read" doc:"Private key (PEM) of cert_file."`
 	PublicAddress string   `toml:"public_address" doc:"IP address to advertise in SIP and SDP when the gateway is behind NAT. Empty advertises the local address that faces each peer."`
-	FirstPort     int      `toml:"first_port" doc:"Lowest UDP port for RTP. If this and last_port are 0, the system selects the ports."`
+	FirstPort     int      `toml:"first_port" doc:"Lowest UDP port for RTP. If this and last_port are 0, the range is 20000 to 29999."`
 	LastPort      int      `toml:"last_port" doc:"Highest UDP port for RTP. A call needs two ports."`
 	Domain        string   `toml:"domain" doc:"Host name in the SIP addresses that meeting pages show, and the digest realm. Empty selects the host name of the server."`
 	DirectDial    bool     `toml:"direct_dial" doc:"Accept calls to sip:CODE@host with a valid meeting code from any address. If false, only trunks and accounts can call."`

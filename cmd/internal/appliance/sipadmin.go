@@ -59,7 +59,7 @@ func writeSIPResponse(w http.ResponseWriter, body any) {
 }
 
 func describeGatewayFailure(err error) *problem.Problem {
-	return problem.New(http.StatusServiceUnavailable, "a SIP gateway did not respond: "+err.Error(), "try again")
+	return problem.Coded(http.StatusServiceUnavailable, "unavailable", "a SIP gateway did not respond: "+err.Error(), "try again")
 }
 
 func (s sipAdmin) mergeLists(w http.ResponseWriter, r *http.Request, resource string) *problem.Problem {
@@ -144,7 +144,7 @@ func selectGateway(ctx context.Context, gateways []http.RoundTripper, name strin
 func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCall bool) *problem.Problem {
 	gateways := s.gateways()
 	if len(gateways) == 0 {
-		return problem.New(http.StatusServiceUnavailable, "no SIP gateway is connected to this node", "set sip.enabled, or start a gateway with sotto sip")
+		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "no SIP gateway is connected to this node", "set sip.enabled, or start a gateway with sotto sip")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxSIPRequestBytes))
 	if err != nil {

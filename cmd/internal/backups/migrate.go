@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -36,7 +37,10 @@ func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io
 		{KMS(datadir.KMS(dir), ""), "kms.database", cfg.KMS.Database},
 		{Identity(datadir.Identity(dir), ""), "identity.database", cfg.Identity.Database},
 	}
-	if all[0].url+all[1].url+all[2].url == "" {
+	if cfg.SIP.Enabled || cfg.SIP.Database != "" {
+		all = append(all, migration{SIP(datadir.SIP(dir), ""), "sip.database", cfg.SIP.Database})
+	}
+	if !slices.ContainsFunc(all, func(m migration) bool { return m.url != "" }) {
 		return errors.New("migrate: no destination: set store.database, kms.database and identity.database, and pass the file with -config")
 	}
 	if datadir.Detect(dir) != datadir.KindCore {

@@ -21,5 +21,5 @@ func SIP(data string) string { return filepath.Join(ServicesRoot(data), "sip") }
 // SIPStore describes the database of a SIP gateway. An empty database means SQLite in its data
 // directory.
 func SIPStore(sipData, database string) store.Config {
-	return store.Config{Database: cmp.Or(database, filepath.Join(sipData, "sip.db")), Domains: []*store.Domain{sipstore.Domain}}
+	return store.Config{Database: cmp.Or(database, filepath.Join(sipData, "sip.db")), Domains: sipstore.Domains()}
 }

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -87,7 +88,8 @@ func New(cfg Config) http.Handler {
 	h := handlers{Config: cfg, api: humago.New(mux, config)}
 	h.api.UseMiddleware(func(ctx huma.Context, next func(huma.Context)) {
 		ctx.SetHeader(OperationHeader, ctx.Operation().OperationID)
-		ctx.SetHeader(ObjectHeader, url.PathEscape(cmp.Or(ctx.Param("name"), ctx.Param("id"), ctx.Param("kind"))))
+		block := strings.TrimSpace(ctx.Param("kind") + " " + ctx.Param("value"))
+		ctx.SetHeader(ObjectHeader, url.PathEscape(cmp.Or(ctx.Param("name"), ctx.Param("id"), block)))
 		next(ctx)
 	})
 	h.registerTrunks()

@@ -128,9 +128,21 @@ func (h handlers) registerAccounts() {
 	}.registerOperations(h)
 }
 
-type blockPath struct {
+// BlockPath identifies a block.
+type BlockPath struct {
 	Kind  string `path:"kind" enum:"user,destination,caller"`
 	Value string `path:"value" maxLength:"256"`
+}
+
+type putBlock struct {
+	BlockPath
+	Body BlockTerms
+}
+
+// BlockTerms is the request body of a new block.
+type BlockTerms struct {
+	Reason    string    `json:"reason,omitempty"`
+	ExpiresAt time.Time `json:"expires_at,omitzero" required:"false" doc:"Default: never."`
 }
 
 func (h handlers) registerPolicy() {
@@ -153,11 +165,11 @@ func (h handlers) registerPolicy() {
 		active := slices.DeleteFunc(copyList(settings.Blocks), func(b store.Block) bool { return !b.ActiveAt(time.Now()) })
 		return &body[BlockList]{BlockList{active}}, err
 	})
-	register(h, "create-sip-block", http.MethodPost, "/blocks", "Block a user, a destination or a caller", func(ctx context.Context, in *body[store.Block]) (*body[store.Block], error) {
-		in.Body.Rule, in.Body.CreatedAt = "", time.Now().UTC()
-		return in, h.Store.PutBlock(ctx, in.Body)
+	register(h, "put-sip-block", http.MethodPut, "/blocks/{kind}/{value}", "Block a user, a destination or a caller", func(ctx context.Context, in *putBlock) (*body[store.Block], error) {
+		block := store.Block{Kind: in.Kind, Value: in.Value, Reason: in.Body.Reason, CreatedAt: time.Now().UTC(), ExpiresAt: in.Body.ExpiresAt}
+		return &body[store.Block]{block}, h.Store.PutBlock(ctx, block)
 	})
-	register(h, "delete-sip-block", http.MethodDelete, "/blocks/{kind}/{value}", "Delete a block", func(ctx context.Context, in *blockPath) (*struct{}, error) {
+	register(h, "delete-sip-block", http.MethodDelete, "/blocks/{kind}/{value}", "Delete a block", func(ctx context.Context, in *BlockPath) (*struct{}, error) {
 		return nil, h.Store.DeleteBlock(ctx, in.Kind, in.Value)
 	})
 }

@@ -127,7 +127,8 @@ func New(cfg Config) *Guard {
 
 // Authorize returns a permit for a call, or a *Refusal.
 func (g *Guard) Authorize(ctx context.Context, req Request) (Permit, error) {
-	ctx, cancel := context.WithTimeout(ctx, authorizeTimeout)
+	// Canceling the call must not prevent its block.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), authorizeTimeout)
 	defer cancel()
 	req.User = cmp.Or(req.User, "room:"+req.Room)
 	permit, refusal := g.evaluateRequest(ctx, req)

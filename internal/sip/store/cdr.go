@@ -27,8 +27,8 @@ var (
 	deleteCDRs = Domain.Query(`DELETE FROM sip_cdrs WHERE id IN (SELECT id FROM sip_cdrs WHERE started_at < ? LIMIT 1000)`)
 )
 
-// Complete prepares the CDR of an ended call for storage. It sets BillSeconds, bounds text from the
-// network, and replaces a meeting code that was dialled as the number.
+// Complete prepares the CDR of an ended call for storage. It sets BillSeconds, and bounds text from
+// the network.
 func (c *CDR) Complete() {
 	if c.ID == "" {
 		c.ID = id.New("call")
@@ -38,9 +38,6 @@ func (c *CDR) Complete() {
 	}
 	if !c.AnsweredAt.IsZero() && c.EndedAt.After(c.AnsweredAt) {
 		c.BillSeconds = int64((c.EndedAt.Sub(c.AnsweredAt) + time.Second - 1) / time.Second)
-	}
-	if _, isCode := id.ParseCode(c.To); isCode && c.Direction == Inbound && !strings.HasPrefix(c.To, "+") {
-		c.To = "meeting-code"
 	}
 	for _, text := range []*string{
 		&c.CallID, &c.Account, &c.From, &c.To, &c.Room, &c.User, &c.Reason,

@@ -42,7 +42,7 @@ type Trunk struct {
 	Transport        string   `json:"transport,omitempty" enum:"udp,tcp,tls" doc:"Default udp. A tls trunk refuses calls over other transports."`
 	CA               string   `json:"ca,omitempty" doc:"PEM certificates that verify the carrier's certificate. Default: the system's."`
 	SRTP             string   `json:"srtp,omitempty" enum:"none,optional,required" doc:"Default: required with tls, otherwise optional."`
-	Keying           string   `json:"keying,omitempty" enum:"sdes,dtls" doc:"SRTP keying that the gateway offers. Default: sdes with tls, otherwise dtls."`
+	Keying           string   `json:"keying,omitempty" enum:"sdes,dtls" doc:"SRTP keying that the gateway offers if SRTP is required. Default: sdes with tls, otherwise dtls."`
 	Codecs           []string `json:"codecs,omitempty" doc:"PCMU, PCMA, G722 and opus, in order of preference. Default: all."`
 	KeepaliveSeconds int      `json:"keepalive_seconds,omitempty" doc:"Interval of OPTIONS requests. Default 30; -1 sends none."`
 
@@ -121,10 +121,10 @@ const (
 type Block struct {
 	Kind      string    `json:"kind" enum:"user,destination,caller"`
 	Value     string    `json:"value" doc:"A user as in CDRs, or an E.164 prefix."`
-	Rule      string    `json:"rule,omitempty" readOnly:"true" doc:"The fraud rule that created the block."`
+	Rule      string    `json:"rule,omitempty" doc:"The fraud rule that created the block."`
 	Reason    string    `json:"reason,omitempty"`
-	CreatedAt time.Time `json:"created_at,omitzero" required:"false" readOnly:"true"`
-	ExpiresAt time.Time `json:"expires_at,omitzero" required:"false" doc:"Default: never."`
+	CreatedAt time.Time `json:"created_at"`
+	ExpiresAt time.Time `json:"expires_at,omitzero" required:"false" doc:"Absent if the block is permanent."`
 }
 
 // ActiveAt reports whether the block applies at the given time.

@@ -14,17 +14,20 @@ import (
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/sha256"
 	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -47,6 +50,9 @@ var migrations embed.FS
 
 // Domain holds the tables and queries of the gateway.
 var Domain = db.NewDomain("sip", migrations)
+
+// Domains returns all tables of the database. The shared state holds the lease of scheduled backups.
+func Domains() []*db.Domain { return []*db.Domain{Domain, sharedstate.Domain} }
 
 var (
 	insertState    = Domain.Query(`INSERT INTO sip_state (id, revision, key_check) VALUES (1, 0, ?) ON CONFLICT DO NOTHING`)
@@ -90,10 +96,15 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		return nil, fmt.Errorf("sip store: %w", err)
 	}
 	s.db, err = db.Open(ctx, db.Config{
-		Database: cfg.Database, Domains: []*db.Domain{Domain}, Connections: 4, SmallCache: true, Log: cfg.Log,
+		Database: cfg.Database, Domains: Domains(), Connections: 4, SmallCache: true, Log: cfg.Log,
 	})
 	if err != nil {
 		return nil, err
+	}
+	location := ""
+	if !s.shared {
+		host, _ := os.Hostname() // the path alone is enough on one machine
+		location = host + cfg.Database
 	}
 	err = s.db.Update(ctx, func(tx *db.Tx) error {
 		if _, err := tx.Exec(insertState, s.aead.Seal(nil, nil, nil, []byte(keyCheckLabel))); err != nil {
@@ -101,7 +112,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		}
 		var check []byte
 		err := tx.One(selectState, nil, new(int64), &check)
-		s.id = fmt.Sprintf("%.8x", check) // its nonce is random
+		// The nonce of the check value is random. A restored copy differs in its location.
+		s.id = fmt.Sprintf("%.8x", sha256.Sum256(append(check, location...)))
 		return err
 	})
 	if err == nil {

@@ -1,0 +1,173 @@
+package main_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	meeting "github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
+	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// sipOperator runs sotto ctl against one appliance.
+type sipOperator struct {
+	t     *testing.T
+	sotto binary
+	dir   string
+}
+
+// ctl runs a command, checks that its output matches a regular expression, and returns the output.
+func (o sipOperator) ctl(command, want string) string {
+	o.t.Helper()
+	out, err := o.sotto.run(slices.Concat([]string{"ctl", "-data", o.dir}, strings.Fields(command))...)
+	if (err != nil) != strings.HasPrefix(want, "ctl: ") || !regexp.MustCompile(want).MatchString(out) {
+		o.t.Fatalf("ctl %s: %v\n%s\nwant %s", command, err, out, want)
+	}
+	return out
+}
+
+func (o sipOperator) awaitGateways(count int) []sipapi.GatewayInfo {
+	o.t.Helper()
+	var list sipapi.GatewayList
+	waitFor(o.t, "the gateways to connect", func() bool {
+		out, _ := o.sotto.run("ctl", "-data", o.dir, "-json", "sip", "status")
+		return json.Unmarshal([]byte(out), &list) == nil && len(list.Gateways) == count
+	})
+	return list.Gateways
+}
+
+// FR1, I6: an operator configures a child gateway, is alerted to fraud, exports CDRs, and restores
+// a backup as a separate gateway. No password appears in a response, a log or a file.
+func TestSIPAdministration(t *testing.T) {
+	var webhooks sync.Map
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		webhooks.Store(string(body), true)
+	}))
+	defer receiver.Close()
+	awaitWebhook := func(pattern string) {
+		t.Helper()
+		waitFor(t, "a webhook like "+pattern, func() (found bool) {
+			for body := range webhooks.Range {
+				found = found || regexp.MustCompile(pattern).MatchString(body.(string))
+			}
+			return found
+		})
+	}
+
+	sotto, dir, files := newBinary(t), tempDir(t), tempDir(t)
+	const ports = "listen = \"127.0.0.1:0\"\ntls_listen = \"127.0.0.1:0\"\n"
+	s := sotto.serve(t, dir, baseConfig+noServices+fmt.Sprintf("[webhooks]\nurls = [%q]\n[sip]\nenabled = true\nname = \"child\"\n", receiver.URL)+ports)
+	o, web := sipOperator{t, sotto, dir}, newClient(t, nil)
+	child := o.awaitGateways(1)[0]
+	if status, _ := web.do("GET", s.Admin+"/admin/v1/sip/token", ""); status != http.StatusUnauthorized {
+		t.Errorf("without the admin token: %d", status)
+	}
+	fetchCertificate := func(address string) []byte {
+		conn := must(tls.Dial("tcp", address, insecureTLS()))(t)
+		defer conn.Close()
+		return conn.ConnectionState().PeerCertificates[0].Raw
+	}
+	if !bytes.Equal(fetchCertificate(child.TLSListen), fetchCertificate(strings.TrimPrefix(s.URL, "https://"))) {
+		t.Error("SIP over TLS does not use the HTTPS certificate")
+	}
+
+	password := writeFile(t, filepath.Join(files, "password"), "classified-password\r\n")
+	o.ctl("sip trunks set carrier address="+child.Listen+" keepalive_seconds=-1 username=u password_file="+password, `srtp +optional`)
+	o.ctl("sip trunks set carrier transport=tls networks=198.18.0.1", `(?s)198.18.0.1/32.*username +u.*srtp +required\nkeying +sdes`)
+	o.ctl("sip trunks set carrier password=x", "ctl: .*password_file")
+	o.ctl("sip trunks set carrier srpt=none", "ctl: unknown key.*srtp")
+	o.ctl("sip accounts set desk password_file="+password, "desk")
+	o.ctl("sip routes set all direction=outbound number=+ trunks=carrier", "carrier")
+	o.ctl("sip trunks delete carrier", `ctl: route "all" uses`)
+	o.ctl("sip policy set countries=us,jp forbidden_calls=1", `(?s)US,JP.*daily_calls +500`)
+	o.ctl("sip calls end none", "ctl: .*not_found")
+
+	room := must(meeting.OpenMeeting(t.Context(), s.URL, insecureTLS(), ""))(t)
+	host := must(meeting.Join(t.Context(), meeting.Config{URL: s.URL, Room: room.Room, HostToken: room.HostToken, Name: "Ann", TLS: insecureTLS()}))(t)
+	defer host.Close()
+	waitFor(t, "dial-out to be offered", func() bool {
+		_, err := meeting.DialOut(t.Context(), host, "+1 900 234 5678")
+		return err == nil
+	})
+	awaitWebhook(`"sip.fraud.alert".*"rule":"premium"`)
+	awaitWebhook(`"sip.call.ended".*"to":"\+19002345678".*"status":403`)
+	for event := range host.Events() {
+		if changed, ok := event.(*wire.CallChanged); ok && changed.State == "not-allowed" {
+			break
+		}
+	}
+	must(meeting.DialOut(t.Context(), host, "+881 6 1234 5678"))(t)
+	awaitWebhook(`"sip.fraud.alert".*"rule":"forbidden_calls".*"block":`)
+	awaitWebhook(`"sip.call.ended".*"to":"\+881612345678"`)
+	o.ctl("sip blocks", "user +room:"+room.Room+".*forbidden_calls")
+	o.ctl("sip blocks delete user room:"+room.Room, "deleted")
+	o.ctl("sip blocks add caller +44 -for 1h", "blocked")
+	o.ctl("sip cdrs -since 1h -number +19002345678", `^STARTED.*\n.*outbound.*\+19002345678.* 403 .*premium.*\n$`)
+	export := filepath.Join(files, "cdrs.csv")
+	o.ctl("sip cdrs -csv "+export, "bytes")
+	if text := string(must(os.ReadFile(export))(t)); strings.Count(text, ",outbound,") != 2 {
+		t.Errorf("export:\n%s", text)
+	}
+	waitFor(t, "the activity log", func() bool {
+		return regexp.MustCompile(`(?s)put-sip-trunk.*carrier.*sip.fraud.alert.*put-sip-block.*caller \+44`).MatchString(o.ctl("activity", ""))
+	})
+	if _, metrics := web.do("GET", s.Admin+"/metrics", ""); !strings.Contains(metrics, "\nsotto_sip_fraud_blocks_total 1\n") || strings.Count(metrics, "# TYPE go_goroutines") != 1 {
+		t.Errorf("metrics:\n%s", metrics)
+	}
+
+	pid := must(strconv.Atoi(regexp.MustCompile(`process=sip pid=(\d+)`).FindStringSubmatch(s.output())[1]))(t)
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the child to restart", func() bool { return strings.Count(s.output(), "SIP gateway started") == 2 })
+	o.awaitGateways(1)
+	o.ctl("sip blocks", `caller +\+44`)
+
+	_, key := newBackupKey(t)
+	backup, restored := filepath.Join(files, "sip.age"), tempDir(t)
+	for _, args := range [][]string{
+		{"sip", "backup", "-data", datadir.SIP(dir), "-key-file", key, "-output", backup},
+		{"sip", "restore", "-data", restored, "-key-file", key, "-from", backup},
+	} {
+		if out, err := sotto.run(args...); err != nil {
+			t.Fatalf("%v: %v\n%s", args, err, out)
+		}
+	}
+	token := writeFile(t, filepath.Join(files, "token"), o.ctl("sip token", `^\S+\n$`))
+	config := fmt.Sprintf("[sip]\nname = \"remote\"\nserver_url = %q\nserver_token_file = %q\nserver_ca_file = %q\n", s.URL, token, tlscert.CertFile(datadir.TLS(dir)))
+	remote := startProcess(t, exec.Command(string(sotto), "sip", "-data", restored, "-config", writeFile(t, filepath.Join(files, "sip.toml"), config+ports)), nil)
+	o.awaitGateways(2)
+	o.ctl("sip trunks", "ctl: .*separate databases.*child, remote")
+	o.ctl("sip -gateway remote trunks set carrier max_calls=3", `(?s)username +u.*max_calls +3`)
+	o.ctl("sip -gateway remote cdrs", `\+881612345678`)
+	o.ctl("sip -gateway child trunks get carrier", `max_calls +0`)
+
+	seen := s.output() + remote.output() + o.ctl("-json sip -gateway child trunks", "carrier") + o.ctl("-json sip -gateway child accounts", "desk")
+	for _, name := range must(filepath.Glob(filepath.Join(datadir.SIP(dir), "sip.db*")))(t) {
+		seen += string(must(os.ReadFile(name))(t))
+	}
+	if strings.Contains(seen, "classified") {
+		t.Error("a password appears in a response, a log or the database")
+	}
+	if remote.stop(); !remote.cmd.ProcessState.Success() {
+		t.Errorf("the separate gateway exited with %v", remote.cmd.ProcessState)
+	}
+}
