@@ -15,13 +15,15 @@ import (
 const (
 	columns = `at, id, kind, event, outcome, reason, actor, source, room, object, times`
 	newest  = ` at >= ? AND (at, id) < (?, ?) AND (? = '' OR kind = ?) ORDER BY at DESC, id DESC LIMIT ?`
+
+	selectKind = `SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest
 )
 
 // One for each index.
 var (
 	rows   = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE` + newest)
 	rowsBy = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE actor = ? AND (? = '' OR room = ?) AND` + newest)
-	rowsOf = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest)
+	rowsOf = Domain.Query(selectKind)
 	rowsIn = Domain.Query(`SELECT ` + columns + ` FROM activity WHERE room = ? AND` + newest)
 )
 

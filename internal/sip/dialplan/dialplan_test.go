@@ -25,7 +25,7 @@ func TestParse(t *testing.T) {
 		{"＋81 90ー1234ー5678", "", Number{"+819012345678", "JP", Ordinary}, false},
 		{"02 1234 5678", "IT", Number{"+390212345678", "IT", Ordinary}, false}, // the zero is significant
 		{"011 15-2345-6789", "AR", Number{"+5491123456789", "AR", Ordinary}, false},
-		{"876 523 0123", "US", Number{"+18765230123", "JM", Ordinary}, false},  // looks domestic
+		{"876 523 0123", "US", Number{"+18765230123", "JM", Ordinary}, false}, // looks domestic
 		{"800 234 5678", "US", Number{"+18002345678", "US", TollFree}, false},
 		{"900 234 5678", "US", Number{"+19002345678", "US", PremiumRate}, true},
 		{"+44 70 1234 5678", "", Number{"+447012345678", "GB", Personal}, true},
