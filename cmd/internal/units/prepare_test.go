@@ -1,0 +1,70 @@
+package units
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+)
+
+func createFiles(t *testing.T, paths ...string) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	for _, path := range paths {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644), os.Chmod(path, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestSeparateResumesAndAdoptsOnce(t *testing.T) {
+	data, log := filepath.Join(t.TempDir(), "sotto"), slog.New(slog.DiscardHandler)
+	createFiles(t, data+"/kms-seal/key", data+"-services.new/kms/kms.db") // an interrupted move
+	if err := separate(data, log); err != nil {
+		t.Fatal(err)
+	}
+	createFiles(t, data+"/identity-door/planted")
+	if err := separate(data, log); err != nil {
+		t.Fatal(err)
+	}
+	kms := datadir.KMS(data)
+	for path, want := range map[string]bool{
+		kms + "/kms.db": true, datadir.KMSSealKey(kms): true, data + "/kms-seal": false, datadir.IdentitySockets(datadir.Identity(data)): false,
+	} {
+		if _, err := os.Stat(path); (err == nil) != want {
+			t.Errorf("%s: %v; want it to exist: %t", path, err, want)
+		}
+	}
+	if err := os.Chown(data+"-services", 60901, 60901); err != nil {
+		t.Fatal(err)
+	}
+	if separate(data, log) == nil || datadir.IsSeparated(data) {
+		t.Error("another user's directory is accepted")
+	}
+}
+
+func TestOwnStaysInsideDirectory(t *testing.T) {
+	a, dir, outside := account{60901, 60901}, t.TempDir(), t.TempDir()
+	createFiles(t, dir+"/a/b/c/deep", outside+"/file")
+	if err := errors.Join(os.Symlink(outside, dir+"/link"), a.own(dir, 60900, 0o710)); err != nil {
+		t.Fatal(err)
+	}
+	createFiles(t, dir+"/copied")
+	if err := errors.Join(os.Link(outside+"/file", dir+"/hard"), a.own(dir, 60900, 0o710)); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string][2]uint32{
+		dir: {60901, 0o710}, dir + "/a/b/c/deep": {60901, 0o600}, dir + "/copied": {60901, 0o600}, outside + "/file": {0, 0o644},
+	} {
+		var stat syscall.Stat_t
+		if err := syscall.Stat(path, &stat); err != nil || [2]uint32{stat.Uid, uint32(stat.Mode) & 0o777} != want {
+			t.Errorf("%s: user %d, mode %o, %v; want %d, %o", path, stat.Uid, stat.Mode&0o777, err, want[0], want[1])
+		}
+	}
+}
