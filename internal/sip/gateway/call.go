@@ -24,6 +24,8 @@ const (
 	maxCallDuration = 24 * time.Hour
 	// hangupTimeout bounds the waits for the response to BYE and for leaving the meeting.
 	hangupTimeout = 2 * time.Second
+	// answerGrace excuses a media timeout that ran during early media. If it is real, it recurs.
+	answerGrace = time.Second
 	// queuedKeys holds a code and its terminator that a phone sends ahead of the prompt.
 	queuedKeys = 32
 )
@@ -155,7 +157,7 @@ func (c *call) run(dialog *ua.Call, dialogue func() *ending) {
 	c.finish(e)
 	final := c.describe()
 	c.log.Info("sip: call ended", "by", e.by, "reason", e.reason, "codec", final.Media.Codec,
-		"duration", final.EndedAt.Sub(final.AnsweredAt).Round(time.Millisecond))
+		"duration", final.EndedAt.Sub(final.AnsweredAt).Round(time.Millisecond).String())
 }
 
 // finish releases the call's resources and writes its CDR.
@@ -187,6 +189,7 @@ func (c *call) watchDialog() {
 	limit := time.NewTimer(c.maxDuration)
 	defer limit.Stop()
 	var keys keyFilter
+	answeredAt := time.Now()
 	for {
 		select {
 		case <-c.ctx.Done():
@@ -206,6 +209,9 @@ func (c *call) watchDialog() {
 			case rtpleg.EventHold, rtpleg.EventResume:
 				c.held.Store(event.Kind == rtpleg.EventHold)
 			case rtpleg.EventTimeout:
+				if time.Since(answeredAt) < answerGrace {
+					continue
+				}
 				c.g.counters.mediaFailures.Add(1)
 				c.end(&ending{by: byGateway, reason: "media timeout", cause: causeTimerExpired})
 			case rtpleg.EventFailed:
@@ -241,9 +247,6 @@ func (c *call) queueKey(key byte, accepted bool) {
 // ProcessFrame implements rtpleg.Processor.
 func (c *call) ProcessFrame(in, out []int16) {
 	if b := c.bridge.Load(); b != nil {
-		if c.held.Load() {
-			clear(in) // music on hold stays out of the meeting
-		}
 		b.ProcessFrame(in, out)
 	}
 	c.player.Mix(out)

@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -149,6 +150,8 @@ func (out *outgoing) mayRetry(failure *dialFailure) bool {
 func (out *outgoing) sendInvite(options ua.DialOptions) (*ua.Call, *dialFailure) {
 	ctx, cancel := context.WithTimeoutCause(out.ctx, ringTimeout, errNoAnswer)
 	defer cancel()
+	options.CallID = rand.Text()
+	out.updateRecord(func(r *store.CDR) { r.CallID = options.CallID })
 	options.Media = func(peer ua.Peer) (ua.Negotiator, error) {
 		out.recordPeer(peer)
 		if err := out.openMedia(peer, true); err != nil {

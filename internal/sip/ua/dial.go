@@ -27,6 +27,8 @@ type DialOptions struct {
 	Proxy string
 	// Binding, if set, calls a registered phone over the path of its registration instead of URI.
 	Binding *Binding
+	// CallID is the Call-ID, which must be a unique token. The default is random.
+	CallID string
 	// From uses Name, User and Host; the default host is that of the callee.
 	From    Identity
 	Auth    Credentials
@@ -104,7 +106,7 @@ func (a *Agent) prepareDial(ctx context.Context, opts DialOptions) (state Dialog
 		to.Params = to.Params.With("user", user)
 	}
 	state = DialogState{
-		CallID: newToken(), Local: from.String(), Remote: "<" + to.String() + ">", RemoteTarget: target.String(),
+		CallID: cmp.Or(opts.CallID, newToken()), Local: from.String(), Remote: "<" + to.String() + ">", RemoteTarget: target.String(),
 		Outgoing: true, SIPS: target.Scheme == "sips",
 	}
 	if b := opts.Binding; b != nil {
