@@ -102,7 +102,7 @@ func dialByScript(t *testing.T, a *siptest.Appliance, user string) *siptest.Scri
 }
 
 func TestSpokenNotices(t *testing.T) {
-	a := startAppliance(t, "media_timeout_seconds = 300\nlanguage = \"ja\"\n")
+	a := startAppliance(t, "media_timeout_seconds = 300\nlanguage = \"ja\"\n[recording]\nenabled = true\n")
 	run := func(name string, test func(*testing.T, siptest.Meeting, *siptest.Host)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -162,7 +162,10 @@ func TestKeypadAndRoutes(t *testing.T) {
 	putTrunk(t, a, store.Trunk{Name: "pbx", Networks: phoneNetworks, Region: "US"})
 
 	// A trunk without routes gets the keypad for any number, also one that looks like a code.
-	s := dialByScript(t, a, newWrongCode())
+	s := a.NewScript(t, newWrongCode(), "tcp")
+	s.From = "+14155550100"
+	s.Expect(t, 200, "INVITE", s.SDP("sendrecv"))
+	s.Ack(t, "")
 	s.Heard().AwaitPrompt(t, "en", prompt.EnterCode)
 	s.Press(t, "123#")
 	s.Heard().AwaitPrompt(t, "en", prompt.InvalidCode)

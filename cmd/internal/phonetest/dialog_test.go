@@ -1,11 +1,13 @@
 package phonetest
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/sip/siptest"
 	"github.com/sotto-edge/sotto/internal/sip/store"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
 
 func TestHoldAndResume(t *testing.T) {
@@ -21,7 +23,7 @@ func TestHoldAndResume(t *testing.T) {
 		t.Run(encryption, func(t *testing.T) {
 			phone := siptest.StartPhone(t, siptest.PhoneConfig{Transport: "tls", Encryption: encryption, Certificate: a.Certificate})
 			phone.Call(t, "sip:"+m.Code+"@"+carrier.TLSAddress+";transport=tls")
-			checkTwoWayAudio(t, host, phone.Heard())
+			caller := checkTwoWayAudio(t, host, phone.Heard())
 			phone.Command(t, "hold", "")
 			awaitLiveCall(t, a, "held")
 
@@ -33,14 +35,14 @@ func TestHoldAndResume(t *testing.T) {
 
 			phone.Command(t, "resume", "")
 			awaitLiveCall(t, a, "meeting")
-			checkTwoWayAudio(t, host, phone.Heard())
+			host.Heard(caller.ID).AwaitTones(t, phoneTone, hostTone)
 			phone.Command(t, "hangup", "")
 			host.AwaitTelephones(t, 0)
 		})
 	}
 }
 
-// C13, TR8: the dialog survives an offerless INVITE and refreshes, and cannot leave TLS.
+// C13, TR8: the dialog survives an offerless INVITE, refreshes and hold, and cannot leave TLS.
 func TestOfferlessInviteRefreshAndDowngrade(t *testing.T) {
 	a := startAppliance(t, "media_timeout_seconds = 300\n")
 	m := a.NewMeeting(t)
@@ -59,6 +61,12 @@ func TestOfferlessInviteRefreshAndDowngrade(t *testing.T) {
 	}
 	s.Expect(t, 200, "INVITE", "", timer...)
 	s.Ack(t, s.SDP("sendrecv"))
+	for _, step := range [][2]string{{"sendonly", "recvonly"}, {"inactive", "inactive"}, {"sendrecv", "sendrecv"}} {
+		if answer := s.Expect(t, 200, "INVITE", s.SDP(step[0]), timer...); !strings.Contains(answer.Body, "a="+step[1]) {
+			t.Errorf("the answer to %s is %q", step[0], answer.Body)
+		}
+		s.Ack(t, "")
+	}
 	for _, transport := range []string{"udp", "tcp"} {
 		s.Connect(t, a, transport)
 		s.Expect(t, 403, "INVITE", s.SDP("inactive"))
@@ -95,5 +103,38 @@ func TestShutdownHangsUpAndKeepsCDRs(t *testing.T) {
 	a.Start(t)
 	if c := awaitCDR(t, a, m.Room, nil); c.EndedBy != "gateway" || c.BillSeconds == 0 {
 		t.Errorf("CDR: %+v", c)
+	}
+}
+
+// A gateway that runs by itself keeps its calls while the appliance crashes and restarts.
+func TestCallSurvivesLossOfNode(t *testing.T) {
+	suite.Require(t, suite.SIP)
+	a := siptest.StartSeparately(t)
+	m := a.NewMeeting(t)
+	host := a.JoinAsHost(t, m, "")
+	phone, muted := siptest.StartPhone(t, siptest.PhoneConfig{}), siptest.StartPhone(t, siptest.PhoneConfig{User: "muted", Tone: 700})
+	phone.Call(t, m.URI)
+	before := checkTwoWayAudio(t, host, phone.Heard())
+	muted.Call(t, m.URI)
+	phone.Heard().AwaitTones(t, []int{700}, nil)
+
+	a.Kill()
+	phone.Heard().AwaitTones(t, nil, hostTone)
+	siptest.StartPhone(t, siptest.PhoneConfig{}).CallRefused(t, m.URI, 503)
+	muted.Press(t, "*6")
+	a.Start(t)
+	siptest.WaitFor(t, "both callers to rejoin, one of them muted", func() bool {
+		state := map[string]bool{}
+		for _, p := range host.Roster() {
+			if p.Telephone && p.ID != before.ID && len(p.Tracks) == 1 {
+				state[p.Name] = p.Tracks[0].Muted
+			}
+		}
+		return maps.Equal(state, map[string]bool{before.Name: false, "muted": true})
+	})
+	muted.Heard().AwaitTones(t, []int{siptest.HostTone, siptest.PhoneTone}, nil)
+	phone.Heard().AwaitTones(t, hostTone, []int{700})
+	if cdrs := listCDRs(t, a); len(cdrs) != 0 {
+		t.Errorf("calls have ended: %+v", cdrs)
 	}
 }

@@ -175,7 +175,11 @@ func TestDeskPhonesAndTransfer(t *testing.T) {
 
 	// An account can hand the meeting to another account, and not to a number.
 	desk.Command(t, "transfer", "sip:"+callerNumber+"@"+a.SIP)
-	desk.AwaitEvent(t, "CALL_TRANSFER_FAILED")
+	desk.AwaitOutput(t, "SIP/2.0 603")
+	// baresip gives up a call that it cannot transfer.
+	host.AwaitTelephones(t, 0)
+	desk.Call(t, m.URI)
+	awaitLiveCall(t, a, "meeting")
 	desk.Command(t, "transfer", "sip:room@"+a.SIP)
 	room.AwaitEvent(t, "CALL_INCOMING")
 	room.Command(t, "accept", "")

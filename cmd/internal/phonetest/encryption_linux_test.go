@@ -16,11 +16,12 @@ import (
 )
 
 // countFramesInMemory stops a process and returns how many of the Opus frames that the host has
-// received last are in its writable memory.
+// lately sent and received are in its writable memory.
 func countFramesInMemory(t *testing.T, pid int, host *siptest.Host) int {
 	t.Helper()
 	check(t, syscall.Kill(pid, syscall.SIGSTOP))
 	defer func() { check(t, syscall.Kill(pid, syscall.SIGCONT)) }()
+	first := max(0, len(host.Frames())-50)
 	mem, err := os.Open(fmt.Sprintf("/proc/%d/mem", pid))
 	if err != nil {
 		t.Skipf("cannot read the node's memory: %v", err)
@@ -36,13 +37,10 @@ func countFramesInMemory(t *testing.T, pid int, host *siptest.Host) int {
 			regions = append(regions, region[:size])
 		}
 	}
-	frames := slices.DeleteFunc(slices.Clone(host.Frames()), func(frame []byte) bool { return len(frame) < 16 })
-	if len(frames) < 25 {
-		t.Fatalf("the host has received only %d frames", len(frames))
-	}
+	frames := host.Frames()[first:]
 	count := 0
-	for _, frame := range frames[len(frames)-25:] {
-		if slices.ContainsFunc(regions, func(region []byte) bool { return bytes.Contains(region, frame) }) {
+	for _, frame := range frames[:min(len(frames), 70)] {
+		if len(frame) >= 16 && slices.ContainsFunc(regions, func(region []byte) bool { return bytes.Contains(region, frame) }) {
 			count++
 		}
 	}
@@ -67,8 +65,11 @@ func TestCallerInEncryptedMeeting(t *testing.T) {
 	if status.Mode != client.EncryptionActive || !slices.Contains(status.Members, want) {
 		t.Errorf("encryption: %+v", status)
 	}
-	if count := countFramesInMemory(t, a.PID(), host); count != 0 {
-		t.Errorf("the node's memory holds %d plaintext frames", count)
+	for range 3 {
+		if count := countFramesInMemory(t, a.PID(), host); count != 0 {
+			t.Errorf("the node's memory holds %d plaintext frames", count)
+		}
+		checkTwoWayAudio(t, host, phone.Heard())
 	}
 	phone.Command(t, "hangup", "")
 	phone.AwaitEvent(t, "CALL_CLOSED")
@@ -80,10 +81,12 @@ func TestCallerInEncryptedMeeting(t *testing.T) {
 	m = a.NewMeeting(t)
 	host = a.JoinAsHost(t, m, "")
 	phone.Call(t, m.URI)
-	checkTwoWayAudio(t, host, phone.Heard())
-	if countFramesInMemory(t, a.PID(), host) == 0 {
-		t.Error("the search finds no frame of an unencrypted meeting")
+	for range 3 { // RTCP may have overwritten the node's receive buffer
+		if checkTwoWayAudio(t, host, phone.Heard()); countFramesInMemory(t, a.PID(), host) > 0 {
+			return
+		}
 	}
+	t.Error("the search finds no frame of an unencrypted meeting")
 }
 
 func TestZeroTrustMeetingRefusesCallers(t *testing.T) {

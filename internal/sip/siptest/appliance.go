@@ -29,6 +29,7 @@ type Appliance struct {
 	Binary, Dir string
 
 	configFile string
+	separate   bool
 }
 
 // Meeting is a room with its code.
@@ -47,30 +48,64 @@ admin_listen = "127.0.0.1:0"
 domain = ""
 [identity]
 domain = ""
-[sip]
-enabled = true
+`
+
+const gatewayConfig = `[sip]
 listen = %q
 tls_listen = %q
 cert_file = %q
 key_file = %q
 `
 
-// StartAppliance starts the binary and waits until its gateway takes calls. The extra configuration
-// continues the [sip] table.
+// gatewayReady is in the log of a gateway that takes calls.
+const gatewayReady = "connected to the appliance"
+
+// StartAppliance starts the binary and waits until its child gateway takes calls. The extra
+// configuration continues the [sip] table.
 func StartAppliance(t testing.TB, extra string) *Appliance {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "sotto-") // short enough for Unix sockets
-	check(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	port := FreePort(t)
-	a := &Appliance{
-		SIP: fmt.Sprintf("127.0.0.1:%d", port), SIPTLS: fmt.Sprintf("127.0.0.1:%d", port+1),
-		Certificate: NewCertificate(t), Binary: suite.Binary(t), Dir: dir,
-	}
-	config := fmt.Sprintf(applianceConfig, FreePort(t), a.SIP, a.SIPTLS, a.Certificate.CertFile, a.Certificate.KeyFile)
-	a.configFile = writeFile(t, t.TempDir(), "sotto.toml", config+extra)
+	a := newAppliance(t)
+	a.configFile = writeFile(t, t.TempDir(), "sotto.toml", fmt.Sprintf(applianceConfig, FreePort(t))+a.formatGatewayConfig()+"enabled = true\n"+extra)
 	a.Start(t)
 	return a
+}
+
+// StartSeparately starts `sotto serve` without a gateway, and `sotto sip`.
+func StartSeparately(t testing.TB) *Appliance {
+	t.Helper()
+	a := newAppliance(t)
+	a.separate = true
+	a.configFile = writeFile(t, t.TempDir(), "sotto.toml", fmt.Sprintf(applianceConfig, FreePort(t)))
+	a.Start(t)
+	token, err := exec.Command(a.Binary, "ctl", "-data", a.Dir, "sip", "token").Output()
+	check(t, err)
+	config := a.formatGatewayConfig() + fmt.Sprintf("server_url = %q\nserver_token = %q\nserver_ca_file = %q\n",
+		a.URL, bytes.TrimSpace(token), filepath.Join(a.Dir, "tls", "cert.pem"))
+	cmd := exec.Command(a.Binary, "sip", "-data", newDataDir(t), "-config", writeFile(t, t.TempDir(), "sotto.toml", config))
+	StartProcess(t, cmd).AwaitOutput(t, gatewayReady)
+	return a
+}
+
+func newAppliance(t testing.TB) *Appliance {
+	t.Helper()
+	port := FreePort(t)
+	return &Appliance{
+		SIP: fmt.Sprintf("127.0.0.1:%d", port), SIPTLS: fmt.Sprintf("127.0.0.1:%d", port+1),
+		Certificate: NewCertificate(t), Binary: suite.Binary(t), Dir: newDataDir(t),
+	}
+}
+
+// newDataDir returns a directory whose path is short enough for Unix sockets.
+func newDataDir(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "sotto-")
+	check(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}
+
+func (a *Appliance) formatGatewayConfig() string {
+	return fmt.Sprintf(gatewayConfig, a.SIP, a.SIPTLS, a.Certificate.CertFile, a.Certificate.KeyFile)
 }
 
 // Start starts the appliance again after Stop or Kill.
@@ -83,7 +118,9 @@ func (a *Appliance) Start(t testing.TB) {
 	var addresses struct{ URL, Admin string }
 	check(t, json.Unmarshal(node, &addresses))
 	a.URL, a.Admin = addresses.URL, addresses.Admin
-	a.AwaitOutput(t, "connected to the appliance")
+	if !a.separate {
+		a.AwaitOutput(t, gatewayReady)
+	}
 }
 
 // NewMeeting creates a room and a code for it.

@@ -196,7 +196,7 @@ func (p *Phone) AwaitEvent(t testing.TB, kind string) (param string) {
 	return param
 }
 
-// Heard returns the audio of the phone's latest call.
+// Heard returns the audio of the phone's latest call. baresip stops recording it at a re-INVITE.
 func (p *Phone) Heard() Recording {
 	return func() prompt.Audio {
 		files, _ := filepath.Glob(filepath.Join(p.dir, "dump-*-dec.wav")) // named by their start time

@@ -120,7 +120,7 @@ func (h *Host) Heard(participant string) Recording {
 	}
 }
 
-// Frames returns the plaintext of all Opus frames received.
+// Frames returns the plaintext of all Opus frames sent and received.
 func (h *Host) Frames() [][]byte {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -153,6 +153,9 @@ func (h *Host) sendTone(t testing.TB) {
 		packet := make([]byte, 1276)
 		var size int
 		if size, err = encoder.EncodeInt16(pcm, packet); err == nil {
+			h.mu.Lock()
+			h.frames = append(h.frames, packet[:size])
+			h.mu.Unlock()
 			_ = track.WriteFrame(packet[:size], frameTime) // fails only between sessions
 		}
 	}

@@ -19,6 +19,7 @@ type Linphone struct {
 	*Process
 	input     io.Writer
 	recording string
+	rate      int // of the recording
 }
 
 // LinphoneConfig configures linphonec.
@@ -67,6 +68,7 @@ func StartLinphone(t testing.TB, cfg LinphoneConfig) *Linphone {
 	input, err := cmd.StdinPipe()
 	check(t, err)
 	l := &Linphone{Process: StartProcess(t, cmd), input: input, recording: filepath.Join(home, "heard.wav")}
+	l.rate = map[string]int{"PCMU": 8000, "PCMA": 8000, "G722": 16000, "opus": 48000}[cfg.Codec]
 	t.Cleanup(l.Kill)
 	l.Command(t, "soundcard use files")
 	l.Command(t, "play "+writeFile(t, home, "tone.wav", string(encodeToneWAV(PhoneTone, 8000, 2*Timeout))))
@@ -84,7 +86,15 @@ func (l *Linphone) Command(t testing.TB, command string) {
 
 // Heard returns the audio of the phone's call.
 func (l *Linphone) Heard() Recording {
-	return func() prompt.Audio { return readGrowingWAV(l.recording) }
+	return func() prompt.Audio {
+		data, _ := os.ReadFile(l.recording)
+		audio := prompt.Audio{Rate: l.rate}
+		// linphonec writes the WAV header only when the call ends.
+		for i := 44; i+2 <= len(data); i += 2 {
+			audio.Samples = append(audio.Samples, int16(binary.LittleEndian.Uint16(data[i:])))
+		}
+		return audio
+	}
 }
 
 func encodeToneWAV(hertz, rate int, duration time.Duration) []byte {
