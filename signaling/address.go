@@ -155,7 +155,11 @@ func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string,
 	var expires int64
 	err := r.db.Update(ctx, func(tx *store.Tx) error {
 		expires = store.Micros(until)
-		if _, err := tx.Exec(dropCodes, store.Micros(time.Now())); err != nil {
+		now, err := tx.RetentionTime(time.Now())
+		if err != nil {
+			return err
+		}
+		if _, err := tx.Exec(dropCodes, store.Micros(now)); err != nil {
 			return err
 		}
 		var has int64
@@ -179,7 +183,7 @@ func (r *Rooms) Code(ctx context.Context, room string, until time.Time) (string,
 				return err
 			}
 		}
-		_, err := tx.Exec(addCode, code, room, expires)
+		_, err = tx.Exec(addCode, code, room, expires)
 		return err
 	})
 	if err != nil {

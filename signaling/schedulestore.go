@@ -53,7 +53,10 @@ func (s scheduleStore) checkLimit(ctx context.Context, account string) error {
 
 // makeScheduleSpace deletes expired meetings and, for an account at its limit, those that are over.
 func makeScheduleSpace(tx *store.Tx, account string) error {
-	now := time.Now()
+	now, err := tx.RetentionTime(time.Now())
+	if err != nil {
+		return err
+	}
 	if _, err := tx.Exec(deleteScheduledExpired, store.Micros(now.Add(-scheduleRetention))); err != nil {
 		return err
 	}

@@ -38,11 +38,7 @@ var migrations embed.FS
 // Domain is the table of this package.
 var Domain = store.NewDomain("activity", migrations)
 
-var (
-	addRow = Domain.Query(`INSERT INTO activity (` + columns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (at, id) DO NOTHING`)
-	// Some at a time: whoever else writes comes in between.
-	dropOldest = Domain.Query(`DELETE FROM activity WHERE at < ? AND at <= (SELECT max(at) FROM (SELECT at FROM activity ORDER BY at LIMIT 1000) AS oldest)`)
-)
+var addRow = Domain.Query(`INSERT INTO activity (` + columns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (at, id) DO NOTHING`)
 
 // Kind is what an entry is about.
 type Kind string
@@ -121,6 +117,7 @@ type Log struct {
 	cfg     Config
 	process string // tells the rows of this process from those of others
 	group   *run.Group
+	pruner  *pruner
 	writing chan struct{} // holds one element while somebody writes
 
 	mu      sync.Mutex
@@ -153,7 +150,8 @@ func New(cfg Config) *Log {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	l := &Log{
-		cfg: cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
+		pruner: newPruner(cfg),
+		cfg:    cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
 		limit: rate.NewLimiter(perSecond, burst), often: map[Entry]*tally{},
 	}
 	l.group.Go("activity", l.keep)
@@ -271,8 +269,8 @@ func (l *Log) keep(ctx context.Context) error {
 		now := l.cfg.Now()
 		l.settle(now, false)
 		err := l.write(ctx)
-		if err == nil && l.cfg.Keep > 0 && (pruned.IsZero() || now.Sub(pruned) >= pruneEvery) {
-			if err = l.prune(ctx, now); err == nil {
+		if err == nil && (pruned.IsZero() || now.Sub(pruned) >= pruneEvery) {
+			if err = l.pruner.prune(ctx, now); err == nil {
 				pruned = now
 			}
 		}
@@ -356,19 +354,6 @@ func (l *Log) write(ctx context.Context) error {
 			l.waiting = nil
 		}
 		l.mu.Unlock()
-	}
-}
-
-// prune deletes what was kept long enough.
-func (l *Log) prune(ctx context.Context, now time.Time) error {
-	for {
-		var n int64
-		if err := l.cfg.Store.Update(ctx, func(tx *store.Tx) (err error) {
-			n, err = tx.Exec(dropOldest, store.Micros(now.Add(-l.cfg.Keep)))
-			return err
-		}); err != nil || n == 0 {
-			return err
-		}
 	}
 }
 

@@ -87,6 +87,7 @@ type Service struct {
 	news      run.Bell // rings when devices were signed out, or what is published has changed
 	handler   http.Handler
 	group     *run.Group
+	retention *store.RetentionClock
 	turn      sync.Mutex // who has it runs a transaction: those of one process would only be in each other's way
 	told      bool       // the transaction has news; of who has the turn
 }
@@ -110,6 +111,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), lockouts: newLockouts(cfg), refusals: ratelimit.NewAuditLimiter(cfg.Now),
 	}
 	s.strangers = s.proofs.Apart()
+	s.retention = cfg.Store.NewRetentionClock(cfg.Now(), cfg.Log)
 	s.passwords = newHashers(cfg.Password)
 	s.methods = map[string]method{passwordMethod: &byPassword{hashers: s.passwords, store: cfg.Store}}
 	s.handler = s.routes()
@@ -240,6 +242,7 @@ const (
 func (s *Service) keep(ctx context.Context) error {
 	tick := time.NewTicker(housekeeping)
 	defer tick.Stop()
+	_, _ = s.retention.Advance(ctx, s.cfg.Now()) // records a short run too; Tidy reports failures
 	for {
 		select {
 		case <-tick.C:
@@ -254,8 +257,11 @@ func (s *Service) keep(ctx context.Context) error {
 
 // Tidy removes what has ended, and disables who has not been here for long. It runs by itself each minute.
 func (s *Service) Tidy(ctx context.Context) error {
-	now := s.cfg.Now()
-	err := s.update(ctx, func(tx *store.Tx) error {
+	now, err := s.retention.Advance(ctx, s.cfg.Now())
+	if err != nil {
+		return err
+	}
+	err = s.update(ctx, func(tx *store.Tx) error {
 		if _, err := tx.Exec(dropNotices, store.Micros(now)); err != nil {
 			return err
 		}

@@ -85,7 +85,8 @@ type Keyring struct {
 	queue chan *job
 	probe chan struct{}
 
-	follower *follower // nil without Config.Instances
+	retention *store.RetentionClock
+	follower  *follower // nil without Config.Instances
 
 	withdrawn run.Bell // rings when somebody has lost something
 
@@ -123,6 +124,7 @@ func Open(cfg Config) (*Keyring, error) {
 	}
 	k := &Keyring{cfg: cfg, cache: recent.New(cfg.Cached, cfg.Window), queue: make(chan *job), probe: make(chan struct{}, 1)}
 	k.log = audit.New(cfg.Barrier, k.now)
+	k.retention = cfg.Store.NewRetentionClock(cfg.Now(), cfg.Log)
 	if cfg.Instances != nil {
 		k.follower = &follower{ring: k}
 		if err := k.follower.catchUp(context.Background()); err != nil {
@@ -345,6 +347,7 @@ const every = time.Minute
 func (k *Keyring) recover(ctx context.Context) error {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
+	_, _ = k.retention.Advance(ctx, k.now()) // records a short run too; Tidy reports failures
 	for {
 		select {
 		case <-k.probe:
@@ -385,10 +388,14 @@ func (k *Keyring) Tidy(ctx context.Context) error {
 		_, err := k.spool.Drain(ctx, k.cfg.Store, k.log)
 		errs = append(errs, err)
 	}
-	errs = append(errs, k.destroyDue(ctx), k.update(ctx, func(tx *store.Tx) error {
-		_, err := tx.Exec(oldWithdrawals, k.cfg.Host, store.Micros(k.now().Add(-keepWithdrawals)))
+	now, err := k.retention.Advance(ctx, k.now())
+	if err != nil {
+		return errors.Join(append(errs, err)...)
+	}
+	errs = append(errs, k.destroyDue(ctx, now), k.update(ctx, func(tx *store.Tx) error {
+		_, err := tx.Exec(oldWithdrawals, k.cfg.Host, store.Micros(now.Add(-keepWithdrawals)))
 		return err
 	}))
-	_, err := k.cfg.Store.Forget(ctx, k.now().Add(-forgetAfter))
+	_, err = k.cfg.Store.Forget(ctx, now.Add(-forgetAfter))
 	return errors.Join(append(errs, err)...)
 }

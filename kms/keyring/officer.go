@@ -230,9 +230,8 @@ func (k *Keyring) CancelDeletion(ctx context.Context, officer string, resource w
 	})
 }
 
-// destroyDue deletes the keys whose waiting is over. A clock that has gone back lets them wait longer.
-func (k *Keyring) destroyDue(ctx context.Context) error {
-	now := k.now()
+// destroyDue destroys the keys whose waiting period has ended at the given retention time.
+func (k *Keyring) destroyDue(ctx context.Context, now time.Time) error {
 	return k.update(ctx, func(tx *store.Tx) error {
 		type row struct{ resource, asked, agreed string }
 		rows, err := store.All(tx, dueDeletions, []any{k.cfg.Host, store.Micros(now)}, func(r store.Row) (out row, err error) {

@@ -117,6 +117,10 @@ func (s *Store) CDRs(ctx context.Context, f CDRFilter) (page []CDR, next string,
 
 // Prune deletes CDRs beyond their retention, expired blocks and old dial-out attempts.
 func (s *Store) Prune(ctx context.Context, now time.Time) error {
+	now, err := s.clock.Advance(ctx, now)
+	if err != nil {
+		return err
+	}
 	for more := s.retention > 0; more; {
 		err := s.db.Update(ctx, func(tx *db.Tx) error {
 			n, err := tx.Exec(deleteCDRs, db.Micros(now.Add(-s.retention)))
@@ -127,7 +131,7 @@ func (s *Store) Prune(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
-	err := s.db.Update(ctx, func(tx *db.Tx) error {
+	err = s.db.Update(ctx, func(tx *db.Tx) error {
 		_, err := tx.Exec(deleteAttempts, db.Micros(now.Add(-AttemptWindow)))
 		return err
 	})

@@ -76,6 +76,7 @@ type Store struct {
 	id        string
 	shared    bool
 	retention time.Duration
+	clock     *db.RetentionClock
 	log       *slog.Logger
 
 	publishMu sync.Mutex // orders replacements of snapshot
@@ -106,6 +107,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		host, _ := os.Hostname() // the path alone is enough on one machine
 		location = host + cfg.Database
 	}
+	s.clock = s.db.NewRetentionClock(time.Now(), cfg.Log)
 	err = s.db.Update(ctx, func(tx *db.Tx) error {
 		if _, err := tx.Exec(insertState, s.aead.Seal(nil, nil, nil, []byte(keyCheckLabel))); err != nil {
 			return err
