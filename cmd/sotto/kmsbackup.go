@@ -33,6 +33,7 @@ func (c kmsBackup) Run(env environment) error {
 type kmsRestore struct {
 	kmsStorageFlags
 	restoreFlags
+	restoreSealFlag
 }
 
 // Run restores or verifies a backup of a KMS.
@@ -41,5 +42,5 @@ func (c kmsRestore) Run(env environment) error {
 	if err != nil {
 		return err
 	}
-	return c.restore(env, backups.KMS(in.Dir, in.Database))
+	return runRestore(env, c.config(c.SealKey), backups.KMS(in.Dir, in.Database))
 }

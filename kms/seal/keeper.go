@@ -122,10 +122,21 @@ func OpenFile(path, apart string) (Keeper, error) {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
 	defer clear(text)
+	keeper, err := ParseKeyFile(text)
+	if errors.Is(err, errNotKeyFile) {
+		return nil, fmt.Errorf("seal: %s is not a seal key file", path)
+	}
+	return keeper, err
+}
+
+var errNotKeyFile = errors.New("seal: not a seal key file")
+
+// ParseKeyFile returns the key in the contents of a seal key file.
+func ParseKeyFile(text []byte) (Keeper, error) {
 	rest, ok := strings.CutPrefix(strings.TrimSuffix(string(text), "\n"), fileMark)
 	key, err := encoding.DecodeString(rest)
 	if !ok || err != nil || len(key) != keyLen {
-		return nil, fmt.Errorf("seal: %s is not a seal key file", path)
+		return nil, errNotKeyFile
 	}
 	return newSealing("file", key)
 }

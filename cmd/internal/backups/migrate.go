@@ -61,7 +61,7 @@ func Migrate(ctx context.Context, cfg config.Config, dir, version string, out io
 		case m.url == "":
 			fmt.Fprintf(out, "%s: stays on SQLite, because %s is not set\n", m.from.Name, m.key)
 		default:
-			if err := m.from.asOwner(func() error { return m.checkDestination(ctx) }); err != nil {
+			if err := m.from.asOwner(func() error { return checkEmptyDatabase(ctx, m.destination()) }); err != nil {
 				return fmt.Errorf("migrate: %s: %w", m.key, err)
 			}
 			due = append(due, m)
@@ -79,8 +79,9 @@ func (m migration) destination() store.Config {
 	return store.Config{Database: m.url, Domains: m.from.Store.Domains}
 }
 
-func (m migration) checkDestination(ctx context.Context) (err error) {
-	db, err := store.Inspect(ctx, m.destination())
+// checkEmptyDatabase returns an error if a PostgreSQL database has tables of Sotto.
+func checkEmptyDatabase(ctx context.Context, cfg store.Config) (err error) {
+	db, err := store.Inspect(ctx, cfg)
 	if err != nil {
 		return err
 	}

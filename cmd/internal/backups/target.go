@@ -22,6 +22,8 @@ type Target struct {
 	Dir   string
 	Files []string // secrets and certificates, relative to Dir
 	Store store.Config
+	// Optional means that a restore passes over the target if it has no backup.
+	Optional bool
 
 	ownUser bool // Dir belongs to a service, which may run as its own user
 }
@@ -59,6 +61,8 @@ func Identity(dir, database string) Target {
 }
 
 func (t Target) kind() datadir.Kind { return datadir.Kind(t.Name) }
+
+func (t Target) isKMS() bool { return t.kind() == datadir.KindKMS }
 
 func (t Target) source(version string) backup.Source {
 	return backup.Source{Dir: t.Dir, Files: t.Files, Store: t.Store, Program: version}

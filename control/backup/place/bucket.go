@@ -56,7 +56,9 @@ func (b *Bucket) Put(ctx context.Context, name string, from *os.File) error {
 	if err != nil {
 		return fmt.Errorf("place: %w", err)
 	}
-	if _, err := b.store.PutObject(ctx, b.name, b.key(name), from, info.Size(), minio.PutObjectOptions{ContentType: "application/octet-stream", NumThreads: 1}); err != nil {
+	// Object Lock requires a checksum, and Content-MD5 is the one that all stores understand.
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", NumThreads: 1, SendContentMd5: true}
+	if _, err := b.store.PutObject(ctx, b.name, b.key(name), from, info.Size(), options); err != nil {
 		return fmt.Errorf("place: put %s: %w", name, err)
 	}
 	return nil
@@ -88,6 +90,9 @@ func (b *Bucket) List(ctx context.Context) ([]string, error) {
 			return nil, fmt.Errorf("place: list: %w", o.Err)
 		}
 		out = append(out, strings.TrimPrefix(o.Key, prefix))
+	}
+	if err := ctx.Err(); err != nil { // the list may be incomplete
+		return nil, fmt.Errorf("place: list: %w", err)
 	}
 	return out, nil
 }

@@ -67,13 +67,20 @@ func (k *Keeper) ownsBackup(ctx context.Context, name string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	var header headerReader
-	_, _ = age.Decrypt(io.LimitReader(file, maxHeaderBytes), &header) // always fails: header has no key
-	owned := header.installation == k.installation
-	if header.parsed && !owned { // A failed read may succeed next time.
+	installation, parsed := ReadInstallationID(file)
+	owned := installation == k.installation
+	if parsed && !owned { // A failed read may succeed next time.
 		k.foreign[name] = true
 	}
 	return owned, file.Close()
+}
+
+// ReadInstallationID returns the installation ID of a backup, which is empty if it has none, and
+// reports whether its header could be read. The ID is not authenticated.
+func ReadInstallationID(file io.Reader) (string, bool) {
+	var header headerReader
+	_, _ = age.Decrypt(io.LimitReader(file, maxHeaderBytes), &header) // always fails: header has no key
+	return header.installation, header.parsed
 }
 
 // taggedRecipient is an age recipient that also writes the installation ID into the header.

@@ -2,11 +2,15 @@ package regular
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"os"
 	"slices"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/retention"
 )
 
 // minFullBackups is how many of an installation's newest full backups never expire, so that a long
@@ -15,14 +19,17 @@ const minFullBackups = 3
 
 // prune removes this installation's expired backups, except its newest full ones and any full
 // backup that a remaining incremental one needs.
-func (k *Keeper) prune(ctx context.Context, now time.Time) error {
+func (k *Keeper) prune(ctx context.Context, now, retentionTime time.Time) error {
 	incremental, full, err := k.listBackups(ctx)
 	if err != nil {
 		return err
 	}
-	cutoff := now.Add(-k.cfg.Keep)
+	cutoff := retentionTime.Truncate(time.Second).Add(-k.cfg.Keep)
 	needed := map[backup.Name]bool{{Of: k.cfg.Of, Made: k.known.Made}: true}
 	for i, kept := 0, 0; i < len(full) && kept < minFullBackups; i++ {
+		if full[i].Made.After(now) {
+			continue // made with a wrong clock, so it is not among the newest
+		}
 		owned, err := k.ownsBackup(ctx, full[i].String())
 		if err != nil {
 			return err
@@ -43,7 +50,7 @@ func (k *Keeper) prune(ctx context.Context, now time.Time) error {
 		owned, err := k.ownsBackup(ctx, n.String())
 		switch {
 		case ctx.Err() != nil:
-			return nil // shutting down
+			return ctx.Err()
 		case err != nil:
 		case !owned:
 			foreign = append(foreign, n)
@@ -58,6 +65,25 @@ func (k *Keeper) prune(ctx context.Context, now time.Time) error {
 	}
 	k.logForeign(foreign)
 	return errors.Join(errs...)
+}
+
+// advanceClock returns the time by which backups expire.
+func (k *Keeper) advanceClock(now time.Time) time.Time {
+	if k.clock == nil {
+		k.clock = retention.NewClock(now, k.log)
+	}
+	file := stateFile(k.cfg.Dir, k.cfg.Where, "clock")
+	var stored retention.State
+	if text, err := os.ReadFile(file); err != nil || json.Unmarshal(text, &stored) != nil {
+		stored = retention.State{Time: k.status.Tried}
+	}
+	next := k.clock.Advance(stored, now)
+	text, err := json.Marshal(next)
+	if err == nil {
+		err = atomicfile.Put(file, text, 0o600)
+	}
+	k.tell("saving the retention time", err)
+	return next.Time
 }
 
 // listBackups returns the stored backups of this trust domain, newest first.

@@ -126,3 +126,26 @@ func TestDamagedInstallationID(t *testing.T) {
 		t.Errorf("kept %v:\n%s", kept, &s.log)
 	}
 }
+
+func TestStartWithClockAhead(t *testing.T) {
+	s := newSite(t, place.Folder{In: t.TempDir(), Name: "core"})
+	s.backUpDays(5)
+	before, correct := s.kept(), s.now
+	s.restart()
+	s.pass(400 * day)
+	s.backUpDays(2)
+	if kept := s.kept(); !slices.Equal(kept[:min(len(kept), len(before))], before) {
+		t.Fatalf("a start 400 days ahead left %v of %v", kept, before)
+	}
+
+	s.now = correct
+	s.restart()
+	if status := s.pass(3 * day); !status.Made.Equal(s.now) || !status.Proved.Equal(s.now) {
+		t.Errorf("no verified backup after the clock was corrected: %+v", status)
+	}
+	s.pass(30 * day)
+	current := slices.DeleteFunc(s.kept(), func(n backup.Name) bool { return n.Made.After(s.now) })
+	if len(current) != 3 {
+		t.Errorf("kept %v, want three full backups apart from those dated in the future", current)
+	}
+}

@@ -4,8 +4,10 @@
 // destination: full and incremental backups at the configured intervals, and a test restore of the
 // newest backup every four weeks. It guarantees that:
 //   - a failure is logged once, is retried, and does not affect the running service;
+//   - every step has a deadline, so a stalled destination or database is such a failure;
 //   - it removes only backups that carry this installation's ID, and logs each removal;
 //   - it keeps the three newest full backups of this installation, however old they are;
+//   - a wrong clock does not make backups expire (see package retention);
 //   - it removes nothing while the last test restore has failed.
 //
 // Backups are encrypted to public keys whose private halves are kept elsewhere. For test restores
@@ -30,6 +32,8 @@ import (
 
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+	"github.com/sotto-edge/sotto/internal/retention"
 )
 
 // A backup is restored for trial once in any month: an incremental one, which proves two files, if there is one within a day.
@@ -80,6 +84,8 @@ type Keeper struct {
 	installation string          // ID that this installation's backups carry
 	foreign      map[string]bool // backups known to carry another ID or none
 	retained     int             // number of expired foreign backups last logged
+
+	clock *retention.Clock // nil before the first backup
 }
 
 // memory is what is kept over a restart, with what opens the backups since the last full one.
@@ -100,6 +106,7 @@ func Open(cfg Config) (*Keeper, error) {
 	if err := atomicfile.Folder(cfg.Dir); err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
 	}
+	cfg.Place = destination.WithDeadlines(cfg.Place, cfg.requestTimeout())
 	k := &Keeper{cfg: cfg, log: cfg.Log.With("to", cfg.Where), file: stateFile(cfg.Dir, cfg.Where, "full"), failed: map[string]bool{}, foreign: map[string]bool{}}
 	if err := k.loadInstallationID(); err != nil {
 		return nil, fmt.Errorf("backup: installation ID: %w", err)
@@ -135,11 +142,13 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 // Step does what is due at a time, and returns when something will be.
 func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
+	reading := now                        // with its monotonic part
 	now = now.UTC().Truncate(time.Second) // as in names
 	s := &k.status
 	if next := k.next(); now.Before(next) && !now.Before(s.Tried) { // a clock that was set back is no reason to wait
 		return next
 	}
+	retentionTime := k.advanceClock(reading)
 	name, size, err := k.backUp(ctx, now)
 	if ctx.Err() != nil {
 		return now // it is nobody's fault
@@ -151,7 +160,8 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 	} else {
 		s.Failures, s.Why, s.Made, s.File, s.Bytes = 0, "", now, name.String(), size
 		k.log.Info("backup made", "file", name.String(), "bytes", size)
-		k.lookAfter(ctx, name)
+		k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where)) // the next steps can be slow
+		k.lookAfter(ctx, name, retentionTime)
 	}
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	return k.next()
@@ -166,16 +176,19 @@ func (k *Keeper) next() time.Time {
 }
 
 // lookAfter does what is due when a backup has been made: a trial, and the removal of old ones.
-func (k *Keeper) lookAfter(ctx context.Context, name backup.Name) {
+func (k *Keeper) lookAfter(ctx context.Context, name backup.Name, retentionTime time.Time) {
 	if k.proofDue(name) {
-		err := k.prove(ctx, name)
+		err := runStep(ctx, "the test restore", 2*k.known.Bytes, func(ctx context.Context) error { return k.prove(ctx, name) })
 		if ctx.Err() != nil {
 			return
 		}
 		k.proved(name, err)
 	}
 	if k.status.Doubt == "" { // otherwise older ones may be all there is
-		k.tell("removal of old backups", k.prune(ctx, name.Made))
+		err := runStep(ctx, "pruning", 0, func(ctx context.Context) error { return k.prune(ctx, name.Made, retentionTime) })
+		if ctx.Err() == nil {
+			k.tell("removal of old backups", err)
+		}
 	}
 }
 
@@ -204,7 +217,11 @@ func (k *Keeper) backUp(ctx context.Context, now time.Time) (name backup.Name, s
 	if err := os.Remove(part.Name()); err != nil { // so that none is left, whatever ends this process
 		return name, 0, err
 	}
-	m, err := backup.Write(ctx, part, source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
+	var m backup.Manifest
+	err = runStep(ctx, "the snapshot", k.known.Bytes, func(ctx context.Context) (err error) {
+		m, err = backup.Write(ctx, part, source, append([]age.Recipient{taggedRecipient{trial.recipient, k.installation}}, k.cfg.Keys...)...)
+		return err
+	})
 	if err != nil {
 		return name, 0, err
 	}
@@ -247,10 +264,10 @@ func (k *Keeper) remember(m memory) error {
 func (k *Keeper) proofDue(name backup.Name) bool {
 	s := k.status
 	if s.Doubt != "" {
-		return k.known.Made.After(s.Tested) // with a new full one
+		return k.known.Made.After(s.Tested) || name.Made.Before(s.Tested) // with a new full one, or a corrected clock
 	}
 	since := name.Made.Sub(s.Tested)
-	return s.Trials < 2 || since >= provedEvery && !name.On.IsZero() || since >= provedEvery+day
+	return s.Trials < 2 || since < 0 || since >= provedEvery && !name.On.IsZero() || since >= provedEvery+day
 }
 
 // proved notes how a trial went. After the first that fails, the next backup is a full one.

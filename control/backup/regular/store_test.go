@@ -1,6 +1,8 @@
 package regular_test
 
 import (
+	"crypto/md5"
+	"encoding/base64"
 	"encoding/xml"
 	"io"
 	"maps"
@@ -67,7 +69,8 @@ func (s *objectStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = xml.NewEncoder(w).Encode(out)
 	case r.Method == http.MethodPut:
 		content, err := io.ReadAll(r.Body)
-		if err != nil {
+		sum := md5.Sum(content) // as a bucket with Object Lock requires
+		if err != nil || r.Header.Get("Content-MD5") != base64.StdEncoding.EncodeToString(sum[:]) {
 			http.Error(w, "", http.StatusBadRequest)
 			return
 		}

@@ -1,0 +1,134 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/control/backup/regular"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+)
+
+const (
+	// clockSkew is how far in the future a backup may be dated and still count as the newest.
+	clockSkew = time.Hour
+	// comparedFullBackups is how many of the newest full backups are searched for a change of the
+	// installation ID.
+	comparedFullBackups = 7
+)
+
+var errNoBackup = errors.New("no backup")
+
+// catalog lists the backups of one service in a directory or a bucket.
+type catalog struct {
+	service string
+	place   destination.Place
+	names   []backup.Name // newest first
+	manual  string        // the file SERVICE.age, if there are no scheduled backups
+}
+
+// openCatalog returns an error that wraps errNoBackup if the service has no backup.
+func openCatalog(ctx context.Context, from, service, credentials string) (*catalog, error) {
+	place, err := openDestination(from, service, credentials)
+	if err != nil {
+		return nil, err
+	}
+	c := &catalog{service: service, place: destination.WithDeadlines(place, destination.DefaultTimeout)}
+	files, err := c.place.List(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	slices.Sort(files) // names sort by time
+	for _, file := range slices.Backward(files) {
+		if n, ok := backup.ParseName(file); ok && n.Of == service && n.String() == file {
+			c.names = append(c.names, n)
+		}
+	}
+	if len(c.names) > 0 {
+		return c, nil
+	}
+	if isBucket(from) {
+		return nil, fmt.Errorf("%w under %s/ in %s", errNoBackup, service, from)
+	}
+	c.manual = filepath.Join(from, service+".age")
+	if _, err := os.Stat(c.manual); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w under %s/, and no %[2]s.age, in %s", errNoBackup, service, from)
+	}
+	return c, nil
+}
+
+// selectBackup returns the newest backup that is not later than at. If at is zero, it passes over
+// backups that a wrong clock has dated in the future, and says so.
+func (c *catalog) selectBackup(at time.Time, out io.Writer) (backup.Name, error) {
+	limit := at
+	if at.IsZero() {
+		limit = time.Now().Add(clockSkew)
+	}
+	i := slices.IndexFunc(c.names, func(n backup.Name) bool { return !n.Made.After(limit) })
+	if i < 0 {
+		return backup.Name{}, fmt.Errorf("the oldest backup, %s, is later than %s: check the clock, or pass a later time with -at",
+			c.names[len(c.names)-1], limit.UTC().Format(time.RFC3339))
+	}
+	if i > 0 && at.IsZero() {
+		fmt.Fprintf(out, "warning: ignoring %d backups dated in the future, up to %s; check the clock, or select one with -at\n", i, c.names[0])
+	}
+	return c.names[i], nil
+}
+
+// findTakeover returns the time at which the installation that made the selected backup began to
+// write to the destination, if it has recently followed another one. That happens when a replacement
+// machine is started before the restore. Otherwise the result is zero.
+func (c *catalog) findTakeover(ctx context.Context, selected backup.Name) (time.Time, error) {
+	var newest string
+	var began time.Time
+	var compared int
+	var followed bool
+	for _, n := range c.names {
+		if !n.On.IsZero() || n.Made.After(selected.Made) {
+			continue
+		}
+		if compared++; compared > comparedFullBackups {
+			break
+		}
+		file, err := c.place.Get(ctx, n.String())
+		if err != nil {
+			return time.Time{}, err
+		}
+		id, _ := regular.ReadInstallationID(file)
+		_ = file.Close()
+		switch {
+		case id == "":
+		case newest == "" || id == newest:
+			newest, began, followed = id, n.Made, false
+		default:
+			followed = true
+		}
+	}
+	if !followed {
+		return time.Time{}, nil
+	}
+	return began, nil
+}
+
+// openFiles opens a backup and, if it is incremental, its full backup. The caller closes the archive.
+func (c *catalog) openFiles(ctx context.Context, name backup.Name) (a archive, err error) {
+	if c.manual != "" {
+		return openArchive(c.manual, "")
+	}
+	a.name = c.service + "/" + name.String()
+	if a.file, err = c.place.Get(ctx, name.String()); err != nil || name.On.IsZero() {
+		return a, err
+	}
+	if a.full, err = c.place.Get(ctx, name.Full().String()); err != nil {
+		a.close()
+		return a, fmt.Errorf("%s needs its full backup: %w", a.name, err)
+	}
+	return a, nil
+}
