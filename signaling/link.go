@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/ratelimit"
+	"github.com/sotto-edge/sotto/internal/tracing"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -108,9 +109,22 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 		l.strike()
 		return
 	}
+	if _, isPing := f.Request.(*wire.Ping); isPing {
+		l.dispatch(ctx, f)
+		return
+	}
+	ctx, span := tracing.StartMessage(ctx, "signaling", f.Request.Kind())
+	defer span.End()
+	if refusal := l.dispatch(ctx, f); refusal != nil {
+		span.Fail(string(refusal.Code))
+	}
+}
+
+// dispatch handles a request. It returns the refusal of one that was made outside a session.
+func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 	if l.session != nil {
 		l.session.handle(l, f)
-		return
+		return nil
 	}
 	var err *wire.Error
 	switch r := f.Request.(type) {
@@ -136,6 +150,7 @@ func (l *Link) Receive(ctx context.Context, frame []byte) {
 		l.replyNow(f.ID, &wire.Failure{Error: *err})
 		l.strike()
 	}
+	return err
 }
 
 func outside() *wire.Error {

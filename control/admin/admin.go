@@ -23,6 +23,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // Config is what the interface shows, and to whom.
@@ -162,7 +163,10 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	config.Security = []map[string][]string{{"token": {}}}
 
 	api := humago.New(mux, config)
-	api.UseMiddleware(witnessed(cfg.Witness))
+	api.UseMiddleware(witnessed(cfg.Witness), func(ctx huma.Context, next func(huma.Context)) {
+		tracing.SetRoute(ctx.Context(), ctx.Operation().Path)
+		next(ctx)
+	})
 	operations{cfg: cfg, log: log}.register(api)
 	clusterOperations{operations{cfg: cfg, log: log}}.register(api)
 	registerLibrary(api, operations{cfg: cfg, log: log})

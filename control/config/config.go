@@ -37,6 +37,7 @@ type Static struct {
 	Messaging  Messaging  `toml:"messaging" doc:"Persistent, end-to-end encrypted spaces. Their ciphertext is kept in store.database."`
 	SIP        SIP        `toml:"sip" doc:"The SIP gateway, through which telephones join meetings. Trunks, routes and the dial-out policy are managed with sotto ctl sip."`
 	Backup     Backup     `toml:"backup" doc:"Scheduled backups of the server and of the KMS and identity service that it runs. Backups are encrypted, so their destinations need not be trusted."`
+	Tracing    Tracing    `toml:"tracing" doc:"OpenTelemetry traces of API requests, signaling and database transactions. Media packets are never traced."`
 	Webhooks   Webhooks   `toml:"webhooks" doc:"Notifications of meeting events to external services. They never include the content of meetings."`
 	KMS        KMS        `toml:"kms" doc:"The organisation's key service (KMS). The server relays clients' encrypted connections to it and cannot read them."`
 	Identity   Identity   `toml:"identity" doc:"The organisation's identity service, which holds the accounts. The server relays clients' encrypted connections to it and cannot read them."`
@@ -240,6 +241,7 @@ func Default() Config {
 			Cluster:    defaultCluster(),
 			Activity:   Activity{KeepDays: 365},
 			Recording:  Recording{MaxBytes: 50 << 30},
+			Tracing:    defaultTracing(),
 			Messaging:  defaultMessaging(),
 			Streaming:  Streaming{Destinations: []string{}, MaxStreams: 2},
 			SIP:        defaultSIP(),

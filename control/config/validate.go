@@ -95,6 +95,7 @@ func (c Config) validate() []Problem {
 	c.Messaging.validate(wrong)
 	c.Backup.validate(wrong)
 	c.Webhooks.validate(wrong)
+	c.Tracing.validate(wrong)
 	c.KMS.validateSyslog(wrong)
 	switch i := c.Identity; {
 	case i.Domain == "" && i.RelayTokenFile != "":

@@ -25,6 +25,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // Errors to match. ErrUnknown is the one to take seriously: the write may be there or not. Once knows how to go on.
@@ -135,6 +137,8 @@ func Remote(database string) bool {
 // Update runs f in a transaction and returns when what it wrote is durable. f may run several times: it must do nothing but use its Tx and set
 // variables of its own, and it must not call the Store. When f returns an error nothing is written, and Update returns that error.
 func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
+	_, span := tracing.Start(ctx, "database update")
+	defer span.End()
 	err := s.retry(ctx, func() error { return s.engine.update(ctx, f) })
 	switch {
 	case err == nil:
@@ -147,6 +151,8 @@ func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
 
 // View runs f in a transaction that only reads, and sees one state of the database throughout. f may run several times.
 func (s *Store) View(ctx context.Context, f func(*Tx) error) error {
+	_, span := tracing.Start(ctx, "database view")
+	defer span.End()
 	return s.retry(ctx, func() error { return s.engine.view(ctx, f) })
 }
 

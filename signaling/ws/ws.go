@@ -22,6 +22,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/tracing"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -106,7 +107,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.mux.Serv
 const readLimit = 4 * wire.MaxFrameBytes
 
 func (h *Handler) socket(w http.ResponseWriter, r *http.Request) {
-	h.accept(context.Background(), w, r, h.cfg.Cluster)
+	h.accept(tracing.Detach(r.Context()), w, r, h.cfg.Cluster)
 }
 
 // accept performs the handshake of a WebSocket and starts its goroutine, whose context derives from

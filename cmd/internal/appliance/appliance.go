@@ -159,6 +159,9 @@ func (a *appliance) start(ctx context.Context) error {
 	})
 	metrics := obs.NewMetrics(a.opts.Version)
 	a.metrics, a.ingress = metrics, newIngress(a.cfg.Server, a.log, metrics)
+	if err := startTracing(a); err != nil {
+		return err
+	}
 	if err := a.openCluster(metrics); err != nil {
 		return err
 	}
@@ -210,7 +213,7 @@ func (a *appliance) start(ctx context.Context) error {
 		return err
 	}
 	openMessaging(a)
-	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.proxies.Handler(a.meetings.handler), a.ingress.timeouts, a.log)
+	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.newPublicHandler(a.meetings.handler), a.ingress.timeouts, a.log)
 	if err := startApplianceACME(a); err != nil {
 		return err
 	}

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/control/activity"
@@ -21,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 const renewalInterval = time.Hour
@@ -39,8 +43,9 @@ type cluster struct {
 	joins    *join.Server
 	activity *activity.Log // nil on a witness-only node
 	log      *slog.Logger
-	fail     func(error) // stops the appliance
-	leaving  atomic.Bool // this node has asked to be removed
+	tracer   trace.Tracer // nil: tracing is off
+	fail     func(error)  // stops the appliance
+	leaving  atomic.Bool  // this node has asked to be removed
 
 	mu      sync.Mutex
 	serving *run.Group // nil while paused
@@ -56,7 +61,7 @@ func (a *appliance) openCluster(metrics *obs.Metrics) error {
 		}
 		return nil
 	}
-	c := &cluster{dir: dir, log: a.log, fail: a.stopWith}
+	c := &cluster{dir: dir, log: a.log, fail: a.stopWith, tracer: a.ingress.tracer}
 	if err := c.loadMembership(a.cfg); err != nil {
 		return err
 	}
@@ -126,7 +131,8 @@ func (c *cluster) loadFiles() (err error) {
 func (c *cluster) newLinks() *link.Endpoint {
 	return link.New(link.Config{
 		Identity: c.identity, Listener: c.sockets.tcp, Removed: c.roster.Removed, Log: c.log,
-		Resolve: func(id node.ID) (netip.AddrPort, bool) { return c.members.Resolve(id) },
+		WrapHandler: func(h http.Handler) http.Handler { return tracing.Handler(c.tracer, tracing.RequireParent, h) },
+		Resolve:     func(id node.ID) (netip.AddrPort, bool) { return c.members.Resolve(id) },
 	})
 }
 

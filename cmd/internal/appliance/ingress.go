@@ -10,11 +10,14 @@ import (
 	"strings"
 	"syscall"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/sotto-edge/sotto/cmd/internal/autocert"
 	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // ingress holds what the HTTP listeners of a process share: limits, trusted proxies, the admin
@@ -25,6 +28,7 @@ type ingress struct {
 	timeouts *httpserver.Timeouts
 	proxies  *httpserver.Proxies
 	allow    *httpserver.AllowList
+	tracer   trace.Tracer // nil: tracing is off
 
 	acmeName string            // empty: ACME is off
 	acme     *autocert.Manager // nil: ACME is off
@@ -51,7 +55,11 @@ func newIngress(cfg config.Server, log *slog.Logger, metrics *obs.Metrics) *ingr
 
 // newAdminServer serves the admin interface to the addresses of server.admin_allow.
 func (in *ingress) newAdminServer(l net.Listener, cert *tlscert.Source, h http.Handler) *httpserver.Server {
-	return httpserver.OnListener(in.limiter.Wrap(in.allow.Wrap(l)), cert, in.proxies.Handler(in.allow.Handler(h)), in.timeouts, in.log)
+	return httpserver.OnListener(in.limiter.Wrap(in.allow.Wrap(l)), cert, in.proxies.Handler(in.allow.Handler(tracing.Handler(in.tracer, tracing.AcceptParent, h))), in.timeouts, in.log)
+}
+
+func (in *ingress) newPublicHandler(h http.Handler) http.Handler {
+	return in.proxies.Handler(tracing.Handler(in.tracer, tracing.IgnoreParent, h))
 }
 
 // explainLowPort adds the remedy to an error from binding a privileged TCP or UDP port.

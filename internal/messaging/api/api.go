@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 // maxBodyBytes holds the largest message in base64, and the longest list of members.
@@ -129,6 +130,7 @@ func Register[I, O any](s *Server, op huma.Operation, handle func(ctx context.Co
 		op.Responses[status] = &huma.Response{Description: "Error", Content: map[string]*huma.MediaType{"application/problem+json": {Schema: problem}}}
 	}
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
+		tracing.SetRoute(ctx, op.Path)
 		out, err := handle(ctx, CallerOf(ctx).Account, in)
 		if err != nil {
 			return nil, s.toProblem(err)

@@ -42,6 +42,9 @@ func newHTTPLinks(e *Endpoint) *httpLinks {
 			return context.WithValue(ctx, peerKey{}, c.(*Conn).Peer())
 		},
 	}
+	if e.cfg.WrapHandler != nil {
+		h.server.Handler = e.cfg.WrapHandler(h.mux)
+	}
 	l := e.Listen(httpProtocol)
 	e.wg.Go(func() { h.server.Serve(l) })
 	return h

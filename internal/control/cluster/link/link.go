@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/http"
 	"net/netip"
 	"runtime"
 	"sync"
@@ -43,6 +44,8 @@ type Config struct {
 	Resolve func(node.ID) (netip.AddrPort, bool)
 	// Removed reports whether a key belongs to a node that was removed from the cluster. Nil: none does.
 	Removed func(pki.KeyID) bool
+	// WrapHandler, if set, wraps the handler of HTTP requests from other nodes.
+	WrapHandler func(http.Handler) http.Handler
 	// Version overrides the protocol version in tests.
 	Version int
 	Log     *slog.Logger

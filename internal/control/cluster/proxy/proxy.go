@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/cluster/link"
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
+	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
 const (
@@ -167,7 +168,7 @@ func (f failingReader) Read(p []byte) (int, error) {
 var errMisdirected = errors.New("proxy: the node is not the room's owner")
 
 func (p *Proxy) roundTrip(to node.ID, r *http.Request) (*http.Response, []byte, error) {
-	resp, err := p.links.Transport(to).RoundTrip(r)
+	resp, err := p.links.Transport(to).RoundTrip(tracing.Propagate(r))
 	if err != nil {
 		return nil, nil, err
 	}
