@@ -70,7 +70,7 @@ var accountPages = []string{"/account", "/sign-in", "/sign-up", "/reset-password
 // https://w3c.github.io/webappsec-change-password-url/.
 const changePassword = "/.well-known/change-password"
 
-// Handler serves the page at /, /m/{room}, /watch/{room} and those of the account, and its assets; where there are embedders,
+// Handler serves the page at /, /m/{room}, /watch/{room}, /messages and those of the account, and its assets; where there are embedders,
 // to them the room at /embed/{room} and the SDK. Every other path is not found, every other method not allowed.
 func Handler(cfg Config) http.Handler {
 	h, err := newHandler(cfg, FS())
@@ -260,9 +260,10 @@ func pack(content io.Reader) []byte {
 	return out.Bytes()
 }
 
-// isPage tells whether an address shows the page: the start, an account, a room, or the broadcast of one.
+// isPage tells whether an address shows the page: the start page, an account, a room, its broadcast, or messages.
 func isPage(p string) bool {
-	return p == "/" || slices.Contains(accountPages, p) || isRoom(p, "/m/") || isRoom(p, "/watch/")
+	return p == "/" || slices.Contains(accountPages, p) || isRoom(p, "/m/") || isRoom(p, "/watch/") ||
+		p == "/messages" || isRoom(p, "/messages/")
 }
 
 // isRoom tells whether an address is that of a room, below a folder.

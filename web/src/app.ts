@@ -97,12 +97,12 @@ export class App {
 
   /** Shows what the address says. */
   async open(): Promise<void> {
-    const { room, account, framed, options } = parseRoute(new URL(location.href));
+    const { room, account, messages, framed, options } = parseRoute(new URL(location.href));
     this.note();
     this.room.leave(); // also a way in that is not over: a host may still open
-    if (account) {
+    if (account || messages) {
       this.media.closeAll();
-      this.store.dispatch({ type: 'account', page: account });
+      this.store.dispatch(account ? { type: 'account', page: account } : { type: 'messages' });
       return;
     }
     if (!room) {
@@ -122,7 +122,7 @@ export class App {
     const { own, screen } = this.state;
     const on = (source: 'microphone' | 'camera'): boolean => own[source].on || own[source].problem !== '';
     if (screen === 'start') this.before = this.options;
-    else if (screen !== 'account') this.before = { microphone: on('microphone'), camera: on('camera') };
+    else if (screen !== 'account' && screen !== 'messages') this.before = { microphone: on('microphone'), camera: on('camera') };
   }
 
   goHome(): void {

@@ -35,6 +35,13 @@ export class Meetings {
     await this.app.go(meeting.room);
   }
 
+  /** Creates a meeting hosted by this browser, and returns its room and its link for others. */
+  async createShared(): Promise<{ room: string; link: string }> {
+    const [{ room, hostToken: token }] = await Promise.all([openMeeting(), refreshShareOrigin()]);
+    rememberHost(room, token);
+    return { room, link: this.addFingerprint(linkOf(room)) };
+  }
+
   /** Loads what the start page or the preview shows from the server. */
   refresh(): void {
     void this.accountSchedule.refresh();

@@ -11,7 +11,8 @@ export type AccountPage = (typeof accountPages)[keyof typeof accountPages];
 export interface Route {
   room: string; // '' on the start page
   account: AccountPage | '';
-  back: string; // where to go after signing in: '/' or a meeting of this server
+  messages: boolean;
+  back: string; // where to go after signing in: '/', a meeting or the messages page
   watch: boolean; // its broadcast, without a seat
   framed: boolean; // by another page
   when: When | null;
@@ -41,7 +42,8 @@ export function parseRoute(url: URL): Route {
   return {
     room: (match?.[2] ?? '').toLowerCase(),
     account: accountPages[url.pathname as keyof typeof accountPages] ?? '',
-    back: /^\/m\/[a-z0-9-]+$/i.exec(query.get('to') ?? '')?.[0] ?? '/',
+    messages: /^\/messages(\/[0-9a-f-]+)?$/.test(url.pathname),
+    back: /^\/(?:m\/[a-z0-9-]+|messages(?:\/[0-9a-f-]+)?)$/i.exec(query.get('to') ?? '')?.[0] ?? '/',
     watch: match?.[1] === 'watch',
     framed: match?.[1] === 'embed',
     when: whenOf(query),

@@ -12,7 +12,7 @@ import type { AccountPage, When } from './route';
 import type { BreakoutState, CaptionLineEvent, ChatLine, DialIn, Door, Grade, JoinOK, Knocker, Participant, RecordingState, Recurrence, Role, ServerEvent, Slot, Source, Track } from './wire';
 
 /** The screen that the web client shows. */
-export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account';
+export type Screen = 'start' | 'preview' | 'meeting' | 'over' | 'account' | 'messages';
 export type Panel = '' | 'people' | 'chat';
 export type Dialog = '' | 'settings' | 'network' | 'breakouts' | 'schedule' | 'leave' | 'recordings' | 'stream' | 'encryption' | 'phone';
 /** State of the signaling connection. */
@@ -134,6 +134,7 @@ export type Action =
   | { type: 'dialIn'; dialIn: DialIn }
   | { type: 'dialing'; call: string; number: string }
   | { type: 'callDismissed'; call: string }
+  | { type: 'messages' }
   | { type: 'account'; page: AccountPage }
   | { type: 'name'; name: string }
   | { type: 'busy'; busy: State['busy'] }
@@ -214,6 +215,8 @@ export function reduce(s: State, a: Action): State {
       return { ...s, calls: addCall(s.calls, a.call, a.number) };
     case 'callDismissed':
       return { ...s, calls: s.calls.filter((c) => c.call !== a.call) };
+    case 'messages':
+      return { ...initialState(s.name, s.language, s.look), screen: 'messages', devices: s.devices, notices: s.notices };
     case 'account':
       return { ...initialState(s.name, s.language), screen: 'account', page: a.page, devices: s.devices };
     case 'name':

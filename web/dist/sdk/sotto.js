@@ -292,6 +292,12 @@ function le(e, t) {
 			...e,
 			calls: e.calls.filter((e) => e.call !== t.call)
 		};
+		case "messages": return {
+			...ce(e.name, e.language, e.look),
+			screen: "messages",
+			devices: e.devices,
+			notices: e.notices
+		};
 		case "account": return {
 			...ce(e.name, e.language),
 			screen: "account",
@@ -1166,25 +1172,25 @@ function x(e, t) {
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ (t[r] ?? 0);
 	return n === 0;
 }
-function Ue(e) {
+function S(e) {
 	let t = "";
 	for (let n of e) t += String.fromCharCode(n);
 	return btoa(t).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
-function We(e) {
+function C(e) {
 	try {
 		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
 	} catch {
-		throw S();
+		throw w();
 	}
 }
-function Ge(e) {
+function Ue(e) {
 	return [...e].map((e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function Ke(e) {
+async function We(e) {
 	return new Uint8Array(await crypto.subtle.digest("SHA-256", e));
 }
-var S = () => new i("sealed", "malformed message"), qe = class {
+var w = () => new i("sealed", "malformed message"), Ge = class {
 	bytes;
 	at = 0;
 	constructor(e) {
@@ -1194,31 +1200,31 @@ var S = () => new i("sealed", "malformed message"), qe = class {
 		return this.bytes.length - this.at;
 	}
 	take(e) {
-		if (e > this.left) throw S();
+		if (e > this.left) throw w();
 		return this.at += e, new Uint8Array(this.bytes.subarray(this.at - e, this.at));
 	}
 	integer(e) {
 		let t = this.take(e).reduce((e, t) => e * 256 + t, 0);
-		if (!Number.isSafeInteger(t)) throw S();
+		if (!Number.isSafeInteger(t)) throw w();
 		return t;
 	}
 	bytes16() {
 		return this.take(this.integer(2));
 	}
 	end() {
-		if (this.left > 0) throw S();
+		if (this.left > 0) throw w();
 	}
-}, Je = v("sotto1"), Ye = {
+}, Ke = v("sotto1"), qe = {
 	"": 0,
 	required: 1,
 	"zero-trust": 3
-}, Xe = 4096, Ze = 64;
-function Qe({ room: e, pin: t, epochOffset: n }) {
-	return y(Je, b(Ye[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
+}, Je = 4096, Ye = 64;
+function Xe({ room: e, pin: t, epochOffset: n }) {
+	return y(Ke, b(qe[t], 1), b(n, 4), crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(16)), v(e));
 }
-function $e(e) {
-	let t = new qe(e), n = t.take(Je.length), r = t.integer(1), i = Object.keys(Ye).find((e) => Ye[e] === r);
-	if (!x(n, Je) || i === void 0) throw Error("e2ee: unknown kind of group");
+function Ze(e) {
+	let t = new Ge(e), n = t.take(Ke.length), r = t.integer(1), i = Object.keys(qe).find((e) => qe[e] === r);
+	if (!x(n, Ke) || i === void 0) throw Error("e2ee: unknown kind of group");
 	let a = t.integer(4);
 	return t.take(16), {
 		pin: i,
@@ -1226,37 +1232,37 @@ function $e(e) {
 		room: new TextDecoder().decode(t.take(t.left))
 	};
 }
-function et(e) {
+function Qe(e) {
 	let t = JSON.parse(new TextDecoder("utf-8", { fatal: !0 }).decode(e));
 	if (typeof t != "object" || !t) throw Error("e2ee: not a JSON object");
 	return t;
 }
-function tt(e) {
+function $e(e) {
 	return e.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069]/gu, "").replace(/(\p{M}{8})\p{M}+/gu, "$1");
 }
-var nt = (e) => [...tt(e).replace(/[\n\t]/g, " ")].slice(0, Ze).join("");
-function rt({ participant: e, name: t }, n = null) {
+var et = (e) => [...$e(e).replace(/[\n\t]/g, " ")].slice(0, Ye).join("");
+function tt({ participant: e, name: t }, n = null) {
 	let r = v(JSON.stringify({
 		participant: e,
 		name: t,
 		...n && { identity: n }
 	}));
-	return n && r.length > Xe ? rt({
+	return n && r.length > Je ? tt({
 		participant: e,
 		name: t
 	}) : r;
 }
-function it(e) {
-	if (e.length > Xe) throw Error("e2ee: the credential is too large");
-	let { participant: t, name: n } = et(e);
+function nt(e) {
+	if (e.length > Je) throw Error("e2ee: the credential is too large");
+	let { participant: t, name: n } = Qe(e);
 	if (typeof t != "string" || t === "" || typeof n != "string") throw Error("e2ee: malformed credential");
 	return {
 		participant: t,
-		name: nt(n)
+		name: et(n)
 	};
 }
-function at({ credential: e, signatureKey: t }) {
-	let n = it(e), { connector: r, admittedBy: i, admission: a } = et(e);
+function rt({ credential: e, signatureKey: t }) {
+	let n = nt(e), { connector: r, admittedBy: i, admission: a } = Qe(e);
 	if (r === void 0) return n;
 	if (typeof r != "string" || r === "" || typeof i != "string" || i === "") throw Error("e2ee: malformed credential");
 	let o = r === "telephone" && { admission: typeof a == "string" ? a : "" };
@@ -1269,18 +1275,18 @@ function at({ credential: e, signatureKey: t }) {
 		}
 	};
 }
-function ot(e) {
-	let t = new qe(e);
+function it(e) {
+	let t = new Ge(e);
 	return Array.from({ length: 6 }, () => String(t.integer(5) % 1e5).padStart(5, "0")).join(" ");
 }
 // node_modules/@hpke/common/esm/src/errors.js
-var st = class extends Error {
+var at = class extends Error {
 	constructor(e) {
 		let t;
 		t = e instanceof Error ? e.message : typeof e == "string" ? e : "", super(t), this.name = this.constructor.name;
 	}
-}, ct = class extends st {}, lt = class extends st {}, ut = class extends st {}, dt = class extends st {}, ft = class extends st {}, pt = class extends st {}, mt = class extends st {}, ht = class extends st {}, gt = class extends st {}, _t = class extends st {}, vt = class extends st {}, yt = bt(globalThis, {});
-function bt(e, t) {
+}, ot = class extends at {}, st = class extends at {}, ct = class extends at {}, lt = class extends at {}, ut = class extends at {}, dt = class extends at {}, ft = class extends at {}, pt = class extends at {}, mt = class extends at {}, ht = class extends at {}, gt = class extends at {}, _t = vt(globalThis, {});
+function vt(e, t) {
 	return new Proxy(e, {
 		get(n, r, i) {
 			return r in t ? t[r] : e[r];
@@ -1308,16 +1314,16 @@ function bt(e, t) {
 	});
 }
 // node_modules/@hpke/common/esm/src/algorithm.js
-async function xt() {
-	if (yt !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
+async function yt() {
+	if (_t !== void 0 && globalThis.crypto !== void 0) return globalThis.crypto.subtle;
 	try {
 		let { webcrypto: e } = await import("crypto");
 		return e.subtle;
 	} catch (e) {
-		throw new vt(e);
+		throw new gt(e);
 	}
 }
-var St = class {
+var bt = class {
 	constructor() {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -1327,14 +1333,14 @@ var St = class {
 		});
 	}
 	async _setup() {
-		this._api === void 0 && (this._api = await xt());
+		this._api === void 0 && (this._api = await yt());
 	}
-}, Ct = {
+}, xt = {
 	Base: 0,
 	Psk: 1,
 	Auth: 2,
 	AuthPsk: 3
-}, wt = {
+}, St = {
 	NotAssigned: 0,
 	DhkemP256HkdfSha256: 16,
 	DhkemP384HkdfSha384: 17,
@@ -1347,45 +1353,45 @@ var St = class {
 	MlKem768: 65,
 	MlKem1024: 66,
 	XWing: 25722
-}, Tt = {
+}, Ct = {
 	Aes128Gcm: 1,
 	Aes256Gcm: 2,
 	Chacha20Poly1305: 3,
 	ExportOnly: 65535
-}, C = /* @__PURE__ */ new Uint8Array(), Et = /* @__PURE__ */ new Uint8Array([
+}, T = /* @__PURE__ */ new Uint8Array(), wt = /* @__PURE__ */ new Uint8Array([
 	75,
 	69,
 	77,
 	0,
 	0
-]), Dt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
-function Ot(e, t) {
+]), Tt = (e) => typeof e == "object" && !!e && typeof e.privateKey == "object" && typeof e.publicKey == "object";
+function Et(e, t) {
 	if (t <= 0) throw Error("i2Osp: too small size");
 	if (e >= 256 ** t) throw Error("i2Osp: too large integer");
 	let n = new Uint8Array(t);
 	for (let r = 0; r < t && e; r++) n[t - (r + 1)] = e % 256, e = Math.floor(e / 256);
 	return n;
 }
-function kt(...e) {
+function Dt(...e) {
 	let t = 0;
 	for (let n of e) t += n.length;
 	let n = new Uint8Array(t), r = 0;
 	for (let t of e) n.set(t, r), r += t.length;
 	return n;
 }
-function At(e) {
+function Ot(e) {
 	let t = e.replace(/-/g, "+").replace(/_/g, "/"), n = atob(t), r = new Uint8Array(n.length);
 	for (let e = 0; e < n.length; e++) r[e] = n.charCodeAt(e);
 	return r;
 }
-function jt(e, t) {
+function kt(e, t) {
 	if (e.byteLength !== t.byteLength) throw Error("xor: different length inputs");
 	let n = new Uint8Array(e.byteLength);
 	for (let r = 0; r < e.byteLength; r++) n[r] = e[r] ^ t[r];
 	return n;
 }
 // node_modules/@hpke/common/esm/src/kdfs/hkdf.js
-var Mt = /* @__PURE__ */ new Uint8Array([
+var At = /* @__PURE__ */ new Uint8Array([
 	72,
 	80,
 	75,
@@ -1394,13 +1400,13 @@ var Mt = /* @__PURE__ */ new Uint8Array([
 	118,
 	49
 ]);
-function Nt(e) {
-	return new Uint8Array(w(e));
+function jt(e) {
+	return new Uint8Array(E(e));
 }
-function w(e) {
+function E(e) {
 	return e instanceof ArrayBuffer ? e : ArrayBuffer.isView(e) ? new Uint8Array(e.buffer, e.byteOffset, e.byteLength).slice().buffer : new Uint8Array(e).slice().buffer;
 }
-var Pt = class extends St {
+var Mt = class extends bt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1416,7 +1422,7 @@ var Pt = class extends St {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: C
+			value: T
 		}), Object.defineProperty(this, "algHash", {
 			enumerable: !0,
 			configurable: !0,
@@ -1437,14 +1443,14 @@ var Pt = class extends St {
 		this._suiteId = e;
 	}
 	buildLabeledIkm(e, t) {
-		return this._checkInit(), kt(Mt, this._suiteId, e, t);
+		return this._checkInit(), Dt(At, this._suiteId, e, t);
 	}
 	buildLabeledInfo(e, t, n) {
-		return this._checkInit(), kt(new Uint8Array([n >> 8, n]), Mt, this._suiteId, e, t);
+		return this._checkInit(), Dt(new Uint8Array([n >> 8, n]), At, this._suiteId, e, t);
 	}
 	async extract(e, t) {
 		await this._setup();
-		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : w(e), r = w(t);
+		let n = e.byteLength === 0 ? new ArrayBuffer(this.hashSize) : E(e), r = E(t);
 		if (n.byteLength !== this.hashSize && this._fallbackExtract !== void 0) return this._fallbackExtract(new Uint8Array(n), new Uint8Array(r)).buffer;
 		let i = await this._api.importKey("raw", n, {
 			name: this.algHash.name,
@@ -1454,7 +1460,7 @@ var Pt = class extends St {
 	}
 	async expand(e, t, n) {
 		if (await this._setup(), n > 255 * this.hashSize) throw Error("Entropy limit reached");
-		let r = w(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = C, s = Nt(t);
+		let r = E(e), i = await this._api.importKey("raw", r, this.algHash, !1, ["sign"]), a = new Uint8Array(n), o = T, s = jt(t);
 		for (let e = 1, t = 0; t < a.length; e++) {
 			let n = new Uint8Array(o.length + s.length + 1);
 			n.set(o), n.set(s, o.length), n[n.length - 1] = e, o = new Uint8Array(await this._api.sign("HMAC", i, n));
@@ -1465,12 +1471,12 @@ var Pt = class extends St {
 	}
 	async extractAndExpand(e, t, n, r) {
 		await this._setup();
-		let i = w(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
+		let i = E(t), a = await this._api.importKey("raw", i, "HKDF", !1, ["deriveBits"]);
 		return await this._api.deriveBits({
 			name: "HKDF",
 			hash: this.algHash.hash,
-			salt: w(e),
-			info: w(n)
+			salt: E(e),
+			info: E(n)
 		}, a, r * 8);
 	}
 	async labeledExtract(e, t, n) {
@@ -1480,9 +1486,9 @@ var Pt = class extends St {
 		return await this.expand(e, this.buildLabeledInfo(t, n, r), r);
 	}
 	_checkInit() {
-		if (this._suiteId === C) throw Error("Not initialized. Call init()");
+		if (this._suiteId === T) throw Error("Not initialized. Call init()");
 	}
-}, Ft = class extends Pt {
+}, Nt = class extends Mt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1505,7 +1511,7 @@ var Pt = class extends St {
 			}
 		});
 	}
-}, It = /* @__PURE__ */ new Uint8Array([
+}, Pt = /* @__PURE__ */ new Uint8Array([
 	101,
 	97,
 	101,
@@ -1513,7 +1519,7 @@ var Pt = class extends St {
 	112,
 	114,
 	107
-]), Lt = /* @__PURE__ */ new Uint8Array([
+]), Ft = /* @__PURE__ */ new Uint8Array([
 	115,
 	104,
 	97,
@@ -1527,7 +1533,7 @@ var Pt = class extends St {
 	114,
 	101,
 	116
-]), Rt = class {
+]), It = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
@@ -1565,20 +1571,20 @@ var Pt = class extends St {
 			writable: !0,
 			value: void 0
 		}), this.id = e, this._prim = t, this._kdf = n;
-		let r = new Uint8Array(Et);
-		r.set(Ot(this.id, 2), 3), this._kdf.init(r);
+		let r = new Uint8Array(wt);
+		r.set(Et(this.id, 2), 3), this._kdf.init(r);
 	}
 	async serializePublicKey(e) {
 		return await this._prim.serializePublicKey(e);
 	}
 	async deserializePublicKey(e) {
-		return await this._prim.deserializePublicKey(w(e));
+		return await this._prim.deserializePublicKey(E(e));
 	}
 	async serializePrivateKey(e) {
 		return await this._prim.serializePrivateKey(e);
 	}
 	async deserializePrivateKey(e) {
-		return await this._prim.deserializePrivateKey(w(e));
+		return await this._prim.deserializePrivateKey(E(e));
 	}
 	async importKey(e, t, n = !0) {
 		return await this._prim.importKey(e, t, n);
@@ -1587,58 +1593,58 @@ var Pt = class extends St {
 		return await this._prim.generateKeyPair();
 	}
 	async deriveKeyPair(e) {
-		let t = w(e);
-		if (t.byteLength > 8192) throw new ct("Too long ikm");
+		let t = E(e);
+		if (t.byteLength > 8192) throw new ot("Too long ikm");
 		return await this._prim.deriveKeyPair(t);
 	}
 	async encap(e) {
 		let t;
-		t = e.ekm === void 0 ? await this.generateKeyPair() : Dt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
-		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = C, a = C, o = C;
+		t = e.ekm === void 0 ? await this.generateKeyPair() : Tt(e.ekm) ? e.ekm : await this.deriveKeyPair(e.ekm);
+		let n = await this._prim.serializePublicKey(t.publicKey), r = await this._prim.serializePublicKey(e.recipientPublicKey), i = T, a = T, o = T;
 		try {
 			a = new Uint8Array(await this._prim.dh(t.privateKey, e.recipientPublicKey)), i = a;
-			let s = C;
+			let s = T;
 			if (e.senderKey !== void 0) {
-				let t = Dt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
-				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = kt(a, o), a.fill(0), o.fill(0);
-				let n = Dt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
+				let t = Tt(e.senderKey) ? e.senderKey.privateKey : e.senderKey;
+				o = new Uint8Array(await this._prim.dh(t, e.recipientPublicKey)), i = Dt(a, o), a.fill(0), o.fill(0);
+				let n = Tt(e.senderKey) ? e.senderKey.publicKey : await this._prim.derivePublicKey(e.senderKey);
 				s = new Uint8Array(await this._prim.serializePublicKey(n));
 			}
-			let c = kt(new Uint8Array(n), new Uint8Array(r), s);
+			let c = Dt(new Uint8Array(n), new Uint8Array(r), s);
 			return {
 				enc: n,
 				sharedSecret: await this._generateSharedSecret(i, c)
 			};
 		} catch (e) {
-			throw new dt(e);
+			throw new lt(e);
 		} finally {
 			i.fill(0), a.fill(0), o.fill(0);
 		}
 	}
 	async decap(e) {
-		let t = w(e.enc), n = await this._prim.deserializePublicKey(t), r = Dt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Dt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = C, s = C, c = C;
+		let t = E(e.enc), n = await this._prim.deserializePublicKey(t), r = Tt(e.recipientKey) ? e.recipientKey.privateKey : e.recipientKey, i = Tt(e.recipientKey) ? e.recipientKey.publicKey : await this._prim.derivePublicKey(e.recipientKey), a = await this._prim.serializePublicKey(i), o = T, s = T, c = T;
 		try {
 			s = new Uint8Array(await this._prim.dh(r, n)), o = s;
-			let i = C;
-			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = kt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
-			let l = kt(new Uint8Array(t), new Uint8Array(a), i);
+			let i = T;
+			e.senderPublicKey !== void 0 && (c = new Uint8Array(await this._prim.dh(r, e.senderPublicKey)), o = Dt(s, c), s.fill(0), c.fill(0), i = new Uint8Array(await this._prim.serializePublicKey(e.senderPublicKey)));
+			let l = Dt(new Uint8Array(t), new Uint8Array(a), i);
 			return await this._generateSharedSecret(o, l);
 		} catch (e) {
-			throw new ft(e);
+			throw new ut(e);
 		} finally {
 			o.fill(0), s.fill(0), c.fill(0);
 		}
 	}
 	async _generateSharedSecret(e, t) {
-		let n = this._kdf.buildLabeledIkm(It, e);
+		let n = this._kdf.buildLabeledIkm(Pt, e);
 		try {
-			let e = this._kdf.buildLabeledInfo(Lt, t, this.secretSize);
-			return await this._kdf.extractAndExpand(C, n, e, this.secretSize);
+			let e = this._kdf.buildLabeledInfo(Ft, t, this.secretSize);
+			return await this._kdf.extractAndExpand(T, n, e, this.secretSize);
 		} finally {
 			n.fill(0);
 		}
 	}
-}, zt = ["deriveBits"], Bt = /* @__PURE__ */ new Uint8Array([
+}, Lt = ["deriveBits"], Rt = /* @__PURE__ */ new Uint8Array([
 	100,
 	107,
 	112,
@@ -1646,7 +1652,7 @@ var Pt = class extends St {
 	112,
 	114,
 	107
-]), Vt = /* @__PURE__ */ new Uint8Array([115, 107]), Ht = /* @__PURE__ */ new Uint8Array([
+]), zt = /* @__PURE__ */ new Uint8Array([115, 107]), Bt = /* @__PURE__ */ new Uint8Array([
 	99,
 	97,
 	110,
@@ -1656,7 +1662,7 @@ var Pt = class extends St {
 	97,
 	116,
 	101
-]), Ut = {
+]), Vt = {
 	namedCurve: "P-256",
 	size: 32,
 	bitmask: 255,
@@ -1698,7 +1704,7 @@ var Pt = class extends St {
 		32
 	]),
 	n: 115792089210356248762697446949407573529996955224135760342422259061068512044369n
-}, Wt = {
+}, Ht = {
 	namedCurve: "P-384",
 	size: 48,
 	bitmask: 255,
@@ -1737,7 +1743,7 @@ var Pt = class extends St {
 		48
 	]),
 	n: 39402006196394479212279040100143613805079739270465446667946905279627659399113263569398956308152294913554433653942643n
-}, Gt = {
+}, Ut = {
 	namedCurve: "P-521",
 	size: 66,
 	bitmask: 1,
@@ -1777,22 +1783,22 @@ var Pt = class extends St {
 	]),
 	n: 6864797660130609714981900799081393217269435300143305409394463459185543183397655394245057746333217197532963996371363321113864768612440380340372808892707005449n
 };
-function Kt(e, t) {
+function Wt(e, t) {
 	let n = new Uint8Array(t), r = e;
 	for (let e = t - 1; e >= 0; e--) n[e] = Number(r & 255n), r >>= 8n;
 	if (r !== 0n) throw Error("Invalid coordinate length");
 	return n;
 }
-function qt(e, t) {
+function Gt(e, t) {
 	for (let n = 0; n < e.length; n++) if (e[n] !== t[n]) return e[n] < t[n];
 	return !1;
 }
-function Jt(e) {
+function Kt(e) {
 	let t = 0;
 	for (let n = 0; n < e.length; n++) t |= e[n];
 	return t === 0;
 }
-var Yt = class extends St {
+var qt = class extends bt {
 	constructor(e, t) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -1829,15 +1835,15 @@ var Yt = class extends St {
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !0);
+			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -1845,17 +1851,17 @@ var Yt = class extends St {
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return At(t.d).buffer;
+			return Ot(t.d).buffer;
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !1);
+			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -1865,32 +1871,32 @@ var Yt = class extends St {
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(this._alg, !0, zt);
+			return await this._api.generateKey(this._alg, !0, Lt);
 		} catch (e) {
-			throw new vt(e);
+			throw new gt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Bt, new Uint8Array(t)), r = Kt(this._curve.n, this._nSk), i;
+			let t = E(e), n = await this._hkdf.labeledExtract(T, Rt, new Uint8Array(t)), r = Wt(this._curve.n, this._nSk), i;
 			for (let e = 0; i === void 0; e++) {
 				if (e > 255) throw Error("Faild to derive a key pair");
-				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Ht, Ot(e, 1), this._nSk));
-				t[0] &= this._curve.bitmask, !Jt(t) && qt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
+				let t = new Uint8Array(await this._hkdf.labeledExpand(n, Bt, Et(e, 1), this._nSk));
+				t[0] &= this._curve.bitmask, !Kt(t) && Gt(t, r) && (i = await this._deserializePkcs8Key(t)), t.fill(0);
 			}
 			return {
 				privateKey: i,
 				publicKey: await this.derivePublicKey(i)
 			};
 		} catch (e) {
-			throw new _t(e);
+			throw new ht(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -1901,11 +1907,11 @@ var Yt = class extends St {
 			try {
 				n = await t.exportKey("jwk", e);
 			} catch {
-				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, zt));
+				n = await t.exportKey("jwk", await t.importKey("pkcs8", await t.exportKey("pkcs8", e), this._alg, !0, Lt));
 			}
 			return delete n.d, delete n.key_ops, await t.importKey("jwk", n, this._alg, !0, []);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async dh(e, t) {
@@ -1915,7 +1921,7 @@ var Yt = class extends St {
 				public: t
 			}, e, this._nSk * 8);
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -1930,32 +1936,32 @@ var Yt = class extends St {
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, zt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Lt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = this._curve.pkcs8AlgId, n = new Uint8Array(t.length + e.length);
 		n.set(t, 0), n.set(e, t.length);
 		try {
-			return await this._api.importKey("pkcs8", n, this._alg, !0, zt);
+			return await this._api.importKey("pkcs8", n, this._alg, !0, Lt);
 		} finally {
 			n.fill(0);
 		}
 	}
 };
 // node_modules/@hpke/common/esm/src/kems/dhkemPrimitives/ec.js
-function Xt(e) {
+function Jt(e) {
 	switch (e) {
-		case wt.DhkemP256HkdfSha256: return Ut;
-		case wt.DhkemP384HkdfSha384: return Wt;
-		case wt.DhkemP521HkdfSha512: return Gt;
-		default: throw new vt(`Unsupported KEM ID for Ec: ${e}`);
+		case St.DhkemP256HkdfSha256: return Vt;
+		case St.DhkemP384HkdfSha384: return Ht;
+		case St.DhkemP521HkdfSha512: return Ut;
+		default: throw new gt(`Unsupported KEM ID for Ec: ${e}`);
 	}
 }
-var Zt = class extends Yt {
+var Yt = class extends qt {
 	constructor(e, t) {
-		super(Xt(e), t);
+		super(Jt(e), t);
 	}
-}, Qt = ["encrypt", "decrypt"], $t = class extends St {
+}, Xt = ["encrypt", "decrypt"], Zt = class extends bt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_rawKey", {
 			enumerable: !0,
@@ -1967,25 +1973,25 @@ var Zt = class extends Yt {
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._rawKey = w(e);
+		}), this._rawKey = E(e);
 	}
 	async seal(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: w(e),
-			additionalData: w(n)
+			iv: E(e),
+			additionalData: E(n)
 		};
-		return await this._api.encrypt(r, this._key, w(t));
+		return await this._api.encrypt(r, this._key, E(t));
 	}
 	async open(e, t, n) {
 		await this._setupKey();
 		let r = {
 			name: "AES-GCM",
-			iv: w(e),
-			additionalData: w(n)
+			iv: E(e),
+			additionalData: E(n)
 		};
-		return await this._api.decrypt(r, this._key, w(t));
+		return await this._api.decrypt(r, this._key, E(t));
 	}
 	async _setupKey() {
 		if (this._key !== void 0) return;
@@ -1994,15 +2000,15 @@ var Zt = class extends Yt {
 		new Uint8Array(this._rawKey).fill(0), this._key = e;
 	}
 	async _importKey(e) {
-		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Qt);
+		return await this._api.importKey("raw", e, { name: "AES-GCM" }, !0, Xt);
 	}
-}, en = class {
+}, Qt = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Tt.Aes128Gcm
+			value: Ct.Aes128Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2021,15 +2027,15 @@ var Zt = class extends Yt {
 		});
 	}
 	createEncryptionContext(e) {
-		return new $t(e);
+		return new Zt(e);
 	}
-}, tn = class extends en {
+}, $t = class extends Qt {
 	constructor() {
 		super(...arguments), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Tt.Aes256Gcm
+			value: Ct.Aes256Gcm
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2047,13 +2053,13 @@ var Zt = class extends Yt {
 			value: 16
 		});
 	}
-}, nn = class {
+}, en = class {
 	constructor() {
 		Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: Tt.ExportOnly
+			value: Ct.ExportOnly
 		}), Object.defineProperty(this, "keySize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2072,21 +2078,21 @@ var Zt = class extends Yt {
 		});
 	}
 	createEncryptionContext(e) {
-		throw new vt("Export only");
+		throw new gt("Export only");
 	}
 };
 // node_modules/@hpke/core/esm/src/utils/emitNotSupported.js
-function rn() {
+function tn() {
 	return new Promise((e, t) => {
-		t(new vt("Not supported"));
+		t(new gt("Not supported"));
 	});
 }
 // node_modules/@hpke/core/esm/src/exporterContext.js
-var an = new Uint8Array([
+var nn = new Uint8Array([
 	115,
 	101,
 	99
-]), on = class {
+]), rn = class {
 	constructor(e, t, n) {
 		Object.defineProperty(this, "_api", {
 			enumerable: !0,
@@ -2106,21 +2112,21 @@ var an = new Uint8Array([
 		}), this._api = e, this._kdf = t, this.exporterSecret = n;
 	}
 	async seal(e, t) {
-		return await rn();
+		return await tn();
 	}
 	async open(e, t) {
-		return await rn();
+		return await tn();
 	}
 	async export(e, t) {
-		let n = w(e);
-		if (n.byteLength > 8192) throw new ct("Too long exporter context");
+		let n = E(e);
+		if (n.byteLength > 8192) throw new ot("Too long exporter context");
 		try {
-			return await this._kdf.labeledExpand(this.exporterSecret, an, new Uint8Array(n), t);
+			return await this._kdf.labeledExpand(this.exporterSecret, nn, new Uint8Array(n), t);
 		} catch (e) {
-			throw new pt(e);
+			throw new dt(e);
 		}
 	}
-}, sn = class extends on {}, cn = class extends on {
+}, an = class extends rn {}, on = class extends rn {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
@@ -2129,7 +2135,7 @@ var an = new Uint8Array([
 			value: void 0
 		}), this.enc = r;
 	}
-}, ln = class extends on {
+}, sn = class extends rn {
 	constructor(e, t, n) {
 		if (super(e, t, n.exporterSecret), Object.defineProperty(this, "_aead", {
 			enumerable: !0,
@@ -2166,97 +2172,97 @@ var an = new Uint8Array([
 		};
 	}
 	computeNonce(e) {
-		let t = Ot(e.seq, e.baseNonce.byteLength);
-		return jt(e.baseNonce, t).buffer;
+		let t = Et(e.seq, e.baseNonce.byteLength);
+		return kt(e.baseNonce, t).buffer;
 	}
 	incrementSeq(e) {
-		if (e.seq > 2 ** 53 - 1) throw new gt("Message limit reached");
+		if (e.seq > 2 ** 53 - 1) throw new mt("Message limit reached");
 		e.seq += 1;
 	}
-}, un = function(e, t, n, r) {
+}, cn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, dn = function(e, t, n, r, i) {
+}, ln = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, fn, pn = class {
+}, un, dn = class {
 	constructor() {
-		fn.set(this, Promise.resolve());
+		un.set(this, Promise.resolve());
 	}
 	async lock() {
 		let e, t = new Promise((t) => {
 			e = t;
-		}), n = un(this, fn, "f");
-		return dn(this, fn, t, "f"), await n, e;
+		}), n = cn(this, un, "f");
+		return ln(this, un, t, "f"), await n, e;
 	}
 };
-fn = /* @__PURE__ */ new WeakMap();
+un = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/recipientContext.js
-var mn = function(e, t, n, r) {
+var fn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, hn = function(e, t, n, r, i) {
+}, pn = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, gn, _n = class extends ln {
+}, mn, hn = class extends sn {
 	constructor() {
-		super(...arguments), gn.set(this, void 0);
+		super(...arguments), mn.set(this, void 0);
 	}
-	async open(e, t = C.buffer) {
-		hn(this, gn, mn(this, gn, "f") ?? new pn(), "f");
-		let n = await mn(this, gn, "f").lock(), r;
+	async open(e, t = T.buffer) {
+		pn(this, mn, fn(this, mn, "f") ?? new dn(), "f");
+		let n = await fn(this, mn, "f").lock(), r;
 		try {
-			r = await this._ctx.key.open(this.computeNonce(this._ctx), w(e), w(t));
+			r = await this._ctx.key.open(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new ht(e);
+			throw new pt(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-gn = /* @__PURE__ */ new WeakMap();
+mn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/senderContext.js
-var vn = function(e, t, n, r) {
+var gn = function(e, t, n, r) {
 	if (n === "a" && !r) throw TypeError("Private accessor was defined without a getter");
 	if (typeof t == "function" ? e !== t || !r : !t.has(e)) throw TypeError("Cannot read private member from an object whose class did not declare it");
 	return n === "m" ? r : n === "a" ? r.call(e) : r ? r.value : t.get(e);
-}, yn = function(e, t, n, r, i) {
+}, _n = function(e, t, n, r, i) {
 	if (r === "m") throw TypeError("Private method is not writable");
 	if (r === "a" && !i) throw TypeError("Private accessor was defined without a setter");
 	if (typeof t == "function" ? e !== t || !i : !t.has(e)) throw TypeError("Cannot write private member to an object whose class did not declare it");
 	return r === "a" ? i.call(e, n) : i ? i.value = n : t.set(e, n), n;
-}, bn, xn = class extends ln {
+}, vn, yn = class extends sn {
 	constructor(e, t, n, r) {
 		super(e, t, n), Object.defineProperty(this, "enc", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), bn.set(this, void 0), this.enc = r;
+		}), vn.set(this, void 0), this.enc = r;
 	}
-	async seal(e, t = C.buffer) {
-		yn(this, bn, vn(this, bn, "f") ?? new pn(), "f");
-		let n = await vn(this, bn, "f").lock(), r;
+	async seal(e, t = T.buffer) {
+		_n(this, vn, gn(this, vn, "f") ?? new dn(), "f");
+		let n = await gn(this, vn, "f").lock(), r;
 		try {
-			r = await this._ctx.key.seal(this.computeNonce(this._ctx), w(e), w(t));
+			r = await this._ctx.key.seal(this.computeNonce(this._ctx), E(e), E(t));
 		} catch (e) {
-			throw new mt(e);
+			throw new ft(e);
 		} finally {
 			n();
 		}
 		return this.incrementSeq(this._ctx), r;
 	}
 };
-bn = /* @__PURE__ */ new WeakMap();
+vn = /* @__PURE__ */ new WeakMap();
 // node_modules/@hpke/core/esm/src/cipherSuiteNative.js
-var Sn = new Uint8Array([
+var bn = new Uint8Array([
 	98,
 	97,
 	115,
@@ -2267,11 +2273,11 @@ var Sn = new Uint8Array([
 	110,
 	99,
 	101
-]), Cn = new Uint8Array([
+]), xn = new Uint8Array([
 	101,
 	120,
 	112
-]), wn = new Uint8Array([
+]), Sn = new Uint8Array([
 	105,
 	110,
 	102,
@@ -2281,11 +2287,11 @@ var Sn = new Uint8Array([
 	97,
 	115,
 	104
-]), Tn = new Uint8Array([
+]), Cn = new Uint8Array([
 	107,
 	101,
 	121
-]), En = new Uint8Array([
+]), wn = new Uint8Array([
 	112,
 	115,
 	107,
@@ -2297,14 +2303,14 @@ var Sn = new Uint8Array([
 	97,
 	115,
 	104
-]), Dn = new Uint8Array([
+]), Tn = new Uint8Array([
 	115,
 	101,
 	99,
 	114,
 	101,
 	116
-]), On = new Uint8Array([
+]), En = new Uint8Array([
 	72,
 	80,
 	75,
@@ -2315,7 +2321,7 @@ var Sn = new Uint8Array([
 	0,
 	0,
 	0
-]), kn = class extends St {
+]), Dn = class extends bt {
 	constructor(e) {
 		if (super(), Object.defineProperty(this, "_kem", {
 			enumerable: !0,
@@ -2337,10 +2343,10 @@ var Sn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), typeof e.kem == "number") throw new ct("KemId cannot be used");
-		if (this._kem = e.kem, typeof e.kdf == "number") throw new ct("KdfId cannot be used");
-		if (this._kdf = e.kdf, typeof e.aead == "number") throw new ct("AeadId cannot be used");
-		this._aead = e.aead, this._suiteId = new Uint8Array(On), this._suiteId.set(Ot(this._kem.id, 2), 4), this._suiteId.set(Ot(this._kdf.id, 2), 6), this._suiteId.set(Ot(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
+		}), typeof e.kem == "number") throw new ot("KemId cannot be used");
+		if (this._kem = e.kem, typeof e.kdf == "number") throw new ot("KdfId cannot be used");
+		if (this._kdf = e.kdf, typeof e.aead == "number") throw new ot("AeadId cannot be used");
+		this._aead = e.aead, this._suiteId = new Uint8Array(En), this._suiteId.set(Et(this._kem.id, 2), 4), this._suiteId.set(Et(this._kdf.id, 2), 6), this._suiteId.set(Et(this._aead.id, 2), 8), this._kdf.init(this._suiteId);
 	}
 	get kem() {
 		return this._kem;
@@ -2354,32 +2360,32 @@ var Sn = new Uint8Array([
 	async createSenderContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.encap(e), n;
-		return n = e.psk === void 0 ? e.senderKey === void 0 ? Ct.Base : Ct.Auth : e.senderKey === void 0 ? Ct.Psk : Ct.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
+		return n = e.psk === void 0 ? e.senderKey === void 0 ? xt.Base : xt.Auth : e.senderKey === void 0 ? xt.Psk : xt.AuthPsk, await this._keyScheduleS(n, t.sharedSecret, t.enc, e);
 	}
 	async createRecipientContext(e) {
 		this._validateInputLength(e), await this._setup();
 		let t = await this._kem.decap(e), n;
-		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? Ct.Base : Ct.Auth : e.senderPublicKey === void 0 ? Ct.Psk : Ct.AuthPsk, await this._keyScheduleR(n, t, e);
+		return n = e.psk === void 0 ? e.senderPublicKey === void 0 ? xt.Base : xt.Auth : e.senderPublicKey === void 0 ? xt.Psk : xt.AuthPsk, await this._keyScheduleR(n, t, e);
 	}
-	async seal(e, t, n = C.buffer) {
+	async seal(e, t, n = T.buffer) {
 		let r = await this.createSenderContext(e);
 		return {
 			ct: await r.seal(t, n),
 			enc: r.enc
 		};
 	}
-	async open(e, t, n = C.buffer) {
+	async open(e, t, n = T.buffer) {
 		return await (await this.createRecipientContext(e)).open(t, n);
 	}
 	async _keySchedule(e, t, n) {
-		let r = n.psk === void 0 ? C : Nt(n.psk.id), i = await this._kdf.labeledExtract(C, En, r), a = n.info === void 0 ? C : Nt(n.info), o = await this._kdf.labeledExtract(C, wn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
+		let r = n.psk === void 0 ? T : jt(n.psk.id), i = await this._kdf.labeledExtract(T, wn, r), a = n.info === void 0 ? T : jt(n.info), o = await this._kdf.labeledExtract(T, Sn, a), s = new Uint8Array(1 + i.byteLength + o.byteLength);
 		s.set(new Uint8Array([e]), 0), s.set(new Uint8Array(i), 1), s.set(new Uint8Array(o), 1 + i.byteLength);
-		let c = n.psk === void 0 ? C : Nt(n.psk.key), l = this._kdf.buildLabeledIkm(Dn, c), u = this._kdf.buildLabeledInfo(Cn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
-		if (this._aead.id === Tt.ExportOnly) return {
+		let c = n.psk === void 0 ? T : jt(n.psk.key), l = this._kdf.buildLabeledIkm(Tn, c), u = this._kdf.buildLabeledInfo(xn, s, this._kdf.hashSize), d = await this._kdf.extractAndExpand(t, l, u, this._kdf.hashSize);
+		if (this._aead.id === Ct.ExportOnly) return {
 			aead: this._aead,
 			exporterSecret: d
 		};
-		let f = this._kdf.buildLabeledInfo(Tn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(Sn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
+		let f = this._kdf.buildLabeledInfo(Cn, s, this._aead.keySize), p = await this._kdf.extractAndExpand(t, l, f, this._aead.keySize), m = this._kdf.buildLabeledInfo(bn, s, this._aead.nonceSize), h = await this._kdf.extractAndExpand(t, l, m, this._aead.nonceSize);
 		return {
 			aead: this._aead,
 			exporterSecret: d,
@@ -2390,28 +2396,28 @@ var Sn = new Uint8Array([
 	}
 	async _keyScheduleS(e, t, n, r) {
 		let i = await this._keySchedule(e, t, r);
-		return i.key === void 0 ? new cn(this._api, this._kdf, i.exporterSecret, n) : new xn(this._api, this._kdf, i, n);
+		return i.key === void 0 ? new on(this._api, this._kdf, i.exporterSecret, n) : new yn(this._api, this._kdf, i, n);
 	}
 	async _keyScheduleR(e, t, n) {
 		let r = await this._keySchedule(e, t, n);
-		return r.key === void 0 ? new sn(this._api, this._kdf, r.exporterSecret) : new _n(this._api, this._kdf, r);
+		return r.key === void 0 ? new an(this._api, this._kdf, r.exporterSecret) : new hn(this._api, this._kdf, r);
 	}
 	_validateInputLength(e) {
-		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new ct("Too long info");
+		if (e.info !== void 0 && e.info.byteLength > 268435456) throw new ot("Too long info");
 		if (e.psk !== void 0) {
-			if (e.psk.key.byteLength < 32) throw new ct("PSK must have at least 32 bytes");
-			if (e.psk.key.byteLength > 8192) throw new ct("Too long psk.key");
-			if (e.psk.id.byteLength > 8192) throw new ct("Too long psk.id");
+			if (e.psk.key.byteLength < 32) throw new ot("PSK must have at least 32 bytes");
+			if (e.psk.key.byteLength > 8192) throw new ot("Too long psk.key");
+			if (e.psk.id.byteLength > 8192) throw new ot("Too long psk.id");
 		}
 	}
-}, An = class extends Rt {
+}, On = class extends It {
 	constructor() {
-		let e = new Ft(), t = new Zt(wt.DhkemP256HkdfSha256, e);
-		super(wt.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
+		let e = new Nt(), t = new Yt(St.DhkemP256HkdfSha256, e);
+		super(St.DhkemP256HkdfSha256, t, e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: wt.DhkemP256HkdfSha256
+			value: St.DhkemP256HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2434,7 +2440,7 @@ var Sn = new Uint8Array([
 			value: 32
 		});
 	}
-}, jn = class extends kn {}, Mn = class extends An {}, Nn = class extends Ft {}, Pn = "X25519", Fn = new Uint8Array([
+}, kn = class extends Dn {}, An = class extends On {}, jn = class extends Nt {}, Mn = "X25519", Nn = new Uint8Array([
 	48,
 	46,
 	2,
@@ -2451,10 +2457,10 @@ var Sn = new Uint8Array([
 	34,
 	4,
 	32
-]), In = /* @__PURE__ */ (() => {
+]), Pn = /* @__PURE__ */ (() => {
 	let e = /* @__PURE__ */ new Uint8Array(32);
 	return e[0] = 9, e;
-})(), Ln = class extends St {
+})(), Fn = class extends bt {
 	constructor(e) {
 		super(), Object.defineProperty(this, "_hkdf", {
 			enumerable: !0,
@@ -2486,22 +2492,22 @@ var Sn = new Uint8Array([
 			configurable: !0,
 			writable: !0,
 			value: void 0
-		}), this._alg = { name: Pn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Fn;
+		}), this._alg = { name: Mn }, this._hkdf = e, this._nPk = 32, this._nSk = 32, this._nDh = 32, this._pkcs8AlgId = Nn;
 	}
 	async serializePublicKey(e) {
 		await this._setup();
 		try {
 			return await this._api.exportKey("raw", e);
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async deserializePublicKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !0);
+			return await this._importRawKey(E(e), !0);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async serializePrivateKey(e) {
@@ -2509,17 +2515,17 @@ var Sn = new Uint8Array([
 		try {
 			let t = await this._api.exportKey("jwk", e);
 			if (!("d" in t)) throw Error("Not private key");
-			return At(t.d).buffer;
+			return Ot(t.d).buffer;
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async deserializePrivateKey(e) {
 		await this._setup();
 		try {
-			return await this._importRawKey(w(e), !1);
+			return await this._importRawKey(E(e), !1);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async importKey(e, t, n) {
@@ -2529,27 +2535,27 @@ var Sn = new Uint8Array([
 			if (t instanceof ArrayBuffer) throw Error("Invalid jwk key format");
 			return await this._importJWK(t, n);
 		} catch (e) {
-			throw new ut(e);
+			throw new ct(e);
 		}
 	}
 	async generateKeyPair() {
 		await this._setup();
 		try {
-			return await this._api.generateKey(Pn, !0, zt);
+			return await this._api.generateKey(Mn, !0, Lt);
 		} catch (e) {
-			throw new vt(e);
+			throw new gt(e);
 		}
 	}
 	async deriveKeyPair(e) {
 		await this._setup();
 		try {
-			let t = w(e), n = await this._hkdf.labeledExtract(C, Bt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, Vt, C, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
+			let t = E(e), n = await this._hkdf.labeledExtract(T, Rt, new Uint8Array(t)), r = await this._hkdf.labeledExpand(n, zt, T, this._nSk), i = new Uint8Array(r), a = await this._deserializePkcs8Key(i);
 			return i.fill(0), {
 				privateKey: a,
 				publicKey: await this.derivePublicKey(a)
 			};
 		} catch (e) {
-			throw new _t(e);
+			throw new ht(e);
 		}
 	}
 	async derivePublicKey(e) {
@@ -2559,13 +2565,13 @@ var Sn = new Uint8Array([
 			return delete t.d, delete t.key_ops, await this._api.importKey("jwk", t, this._alg, !0, []);
 		} catch {
 			try {
-				let t = await this._api.importKey("raw", In.buffer, this._alg, !0, []), n = await this._api.deriveBits({
-					name: Pn,
+				let t = await this._api.importKey("raw", Pn.buffer, this._alg, !0, []), n = await this._api.deriveBits({
+					name: Mn,
 					public: t
 				}, e, this._nPk * 8);
 				return await this._api.importKey("raw", n, this._alg, !0, []);
 			} catch (e) {
-				throw new ut(e);
+				throw new ct(e);
 			}
 		}
 	}
@@ -2573,11 +2579,11 @@ var Sn = new Uint8Array([
 		await this._setup();
 		try {
 			return await this._api.deriveBits({
-				name: Pn,
+				name: Mn,
 				public: t
 			}, e, this._nDh * 8);
 		} catch (e) {
-			throw new lt(e);
+			throw new st(e);
 		}
 	}
 	async _importRawKey(e, t) {
@@ -2587,26 +2593,26 @@ var Sn = new Uint8Array([
 	}
 	async _importJWK(e, t) {
 		if (e.kty === void 0 || e.kty !== "OKP") throw Error(`Invalid kty: ${e.crv}`);
-		if (e.crv === void 0 || e.crv !== Pn) throw Error(`Invalid crv: ${e.crv}`);
+		if (e.crv === void 0 || e.crv !== Mn) throw Error(`Invalid crv: ${e.crv}`);
 		if (t) {
 			if (e.d !== void 0) throw Error("Invalid key: `d` should not be set");
 			return await this._api.importKey("jwk", e, this._alg, !0, []);
 		}
 		if (e.d === void 0) throw Error("Invalid key: `d` not found");
-		return await this._api.importKey("jwk", e, this._alg, !0, zt);
+		return await this._api.importKey("jwk", e, this._alg, !0, Lt);
 	}
 	async _deserializePkcs8Key(e) {
 		let t = new Uint8Array(this._pkcs8AlgId.length + e.length);
-		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, zt);
+		return t.set(this._pkcs8AlgId, 0), t.set(e, this._pkcs8AlgId.length), await this._api.importKey("pkcs8", t, this._alg, !0, Lt);
 	}
-}, Rn = class extends Rt {
+}, In = class extends It {
 	constructor() {
-		let e = new Ft();
-		super(wt.DhkemX25519HkdfSha256, new Ln(e), e), Object.defineProperty(this, "id", {
+		let e = new Nt();
+		super(St.DhkemX25519HkdfSha256, new Fn(e), e), Object.defineProperty(this, "id", {
 			enumerable: !0,
 			configurable: !0,
 			writable: !0,
-			value: wt.DhkemX25519HkdfSha256
+			value: St.DhkemX25519HkdfSha256
 		}), Object.defineProperty(this, "secretSize", {
 			enumerable: !0,
 			configurable: !0,
@@ -2631,26 +2637,26 @@ var Sn = new Uint8Array([
 	}
 };
 // node_modules/ts-mls/dist/src/util/byteArray.js
-function T(e) {
+function D(e) {
 	if (e.buffer instanceof ArrayBuffer) return e.byteOffset === 0 && e.byteLength === e.buffer.byteLength ? e.buffer : e.buffer.slice(e.byteOffset, e.byteOffset + e.byteLength);
 	{
 		let t = new ArrayBuffer(e.byteLength);
 		return new Uint8Array(t).set(e, 0), t;
 	}
 }
-function zn(e) {
+function Ln(e) {
 	if (e.buffer instanceof ArrayBuffer) return e;
 	let t = new ArrayBuffer(e.byteLength);
 	return new Uint8Array(t).set(e, 0), t;
 }
-function Bn(e) {
+function Rn(e) {
 	if (typeof Buffer < "u") return Buffer.from(e).toString("base64");
 	{
 		let t = "";
 		return e.forEach((e) => t += String.fromCharCode(e)), globalThis.btoa(t);
 	}
 }
-function Vn(e) {
+function zn(e) {
 	if (typeof Buffer < "u") return Uint8Array.from(Buffer.from(e, "base64"));
 	{
 		let t = globalThis.atob(e), n = new Uint8Array(t.length);
@@ -2658,102 +2664,102 @@ function Vn(e) {
 		return n;
 	}
 }
-function Hn(e, t) {
+function Bn(e, t) {
 	let n = new Uint8Array(e.length + t.length);
 	return n.set(e, 0), n.set(t, e.length), n;
 }
-function Un(e) {
+function Vn(e) {
 	crypto.getRandomValues(e);
 	for (let t = 0; t < e.length; t++) e[t] ^= e[t];
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeHashImpl.js
-function Wn(e, t) {
+function Hn(e, t) {
 	return {
 		async digest(n) {
-			let r = await e.digest(t, zn(n));
+			let r = await e.digest(t, Ln(n));
 			return new Uint8Array(r);
 		},
 		async mac(n, r) {
-			let i = await e.sign("HMAC", await Gn(n, t), zn(r));
+			let i = await e.sign("HMAC", await Un(n, t), Ln(r));
 			return new Uint8Array(i);
 		},
 		async verifyMac(n, r, i) {
-			return e.verify("HMAC", await Gn(n, t), zn(r), zn(i));
+			return e.verify("HMAC", await Un(n, t), Ln(r), Ln(i));
 		}
 	};
 }
-function Gn(e, t) {
-	return crypto.subtle.importKey("raw", zn(e), {
+function Un(e, t) {
+	return crypto.subtle.importKey("raw", Ln(e), {
 		name: "HMAC",
 		hash: { name: t }
 	}, !1, ["sign", "verify"]);
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/makeKdfImpl.js
-function Kn(e) {
+function Wn(e) {
 	return {
 		async extract(t, n) {
-			let r = await e.extract(T(t), T(n));
+			let r = await e.extract(D(t), D(n));
 			return new Uint8Array(r);
 		},
 		async expand(t, n, r) {
-			let i = await e.expand(T(t), T(n), r);
+			let i = await e.expand(D(t), D(n), r);
 			return new Uint8Array(i);
 		},
 		size: e.hashSize
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/implementation/default/rng.js
-var qn = { randomBytes(e) {
+var Gn = { randomBytes(e) {
 	return crypto.getRandomValues(new Uint8Array(e));
-} }, Jn = class extends Error {
+} }, Kn = class extends Error {
 	constructor(e) {
 		super(e), this.name = "MlsError";
 	}
-}, E = class extends Jn {
+}, O = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, D = class extends Jn {
+}, k = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, Yn = class extends Jn {
+}, qn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Xn = class extends Jn {
+}, Jn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Zn = class extends Jn {
+}, Yn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, O = class extends Jn {
+}, A = class extends Kn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Qn(e, t, n) {
+async function Xn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
 				let o = await n.open({
 					recipientKey: e,
-					enc: T(t),
-					info: T(i)
-				}, T(r), a ? T(a) : /* @__PURE__ */ new ArrayBuffer());
+					enc: D(t),
+					info: D(i)
+				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Zn(`${e}`);
+				throw new Yn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
 			let a = await n.seal({
 				recipientPublicKey: e,
-				info: T(r)
-			}, T(t), i ? T(i) : /* @__PURE__ */ new ArrayBuffer());
+				info: D(r)
+			}, D(t), i ? D(i) : /* @__PURE__ */ new ArrayBuffer());
 			return {
 				ct: new Uint8Array(a.ct),
 				enc: new Uint8Array(a.enc)
@@ -2762,38 +2768,38 @@ async function Qn(e, t, n) {
 		async exportSecret(e, t, r, i) {
 			let a = await n.createSenderContext({
 				recipientPublicKey: e,
-				info: T(i)
+				info: D(i)
 			});
 			return {
 				enc: new Uint8Array(a.enc),
-				secret: new Uint8Array(await a.export(T(t), r))
+				secret: new Uint8Array(await a.export(D(t), r))
 			};
 		},
 		async importSecret(e, t, r, i, a) {
 			try {
 				let o = await n.createRecipientContext({
 					recipientKey: e,
-					info: T(a),
-					enc: T(r)
+					info: D(a),
+					enc: D(r)
 				});
-				return new Uint8Array(await o.export(T(t), i));
+				return new Uint8Array(await o.export(D(t), i));
 			} catch (e) {
-				throw new Zn(`${e}`);
+				throw new Yn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? $n(t) : t;
-				return await n.kem.deserializePrivateKey(T(r));
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Zn(t) : t;
+				return await n.kem.deserializePrivateKey(D(r));
 			} catch (e) {
-				throw new Zn(`${e}`);
+				throw new Yn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
-				return await n.kem.deserializePublicKey(T(e));
+				return await n.kem.deserializePublicKey(D(e));
 			} catch (e) {
-				throw new Zn(`${e}`);
+				throw new Yn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2809,11 +2815,11 @@ async function Qn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Zn(`${e}`);
+				throw new Yn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
-			let t = await n.kem.deriveKeyPair(T(e));
+			let t = await n.kem.deriveKeyPair(D(e));
 			return {
 				privateKey: t.privateKey,
 				publicKey: t.publicKey
@@ -2830,12 +2836,12 @@ async function Qn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function $n(e) {
+function Zn(e) {
 	let t = 66 - e.byteLength;
-	return Hn(new Uint8Array(t), e);
+	return Bn(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var er = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", tr = (e) => e, nr = {
+var Qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $n = (e) => e, er = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2844,64 +2850,64 @@ var er = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", tr = (e) => e, nr = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", tr(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, tr(t)));
+		let n = await crypto.subtle.importKey("pkcs8", $n(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, $n(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", tr(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, tr(n), tr(t));
+		let r = await crypto.subtle.importKey("raw", $n(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, $n(n), $n(t));
 	}
-}, rr = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", tr(t), "AES-GCM", !1, [e]), o = {
+}, tr = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", $n(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: tr(n),
-		additionalData: tr(r)
+		iv: $n(n),
+		additionalData: $n(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, tr(i)));
-}, ir = {
-	encrypt: rr("encrypt"),
-	decrypt: rr("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, $n(i)));
+}, nr = {
+	encrypt: tr("encrypt"),
+	decrypt: tr("decrypt")
 };
-async function ar() {
-	let e = new jn({
-		kem: new Rn(),
-		kdf: new Nn(),
-		aead: new en()
+async function rr() {
+	let e = new kn({
+		kem: new In(),
+		kdf: new jn(),
+		aead: new Qt()
 	});
 	return {
-		name: er,
-		kdf: Kn(new Nn()),
-		hash: Wn(crypto.subtle, "SHA-256"),
-		hpke: await Qn({
+		name: Qn,
+		kdf: Wn(new jn()),
+		hash: Hn(crypto.subtle, "SHA-256"),
+		hpke: await Xn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, ir, e),
-		signature: nr,
-		rng: qn
+		}, nr, e),
+		signature: er,
+		rng: Gn
 	};
 }
 // src/e2ee/chatkeys.ts
-var or = 16, sr = 12, cr = 1024, lr = /* @__PURE__ */ new Uint8Array();
-async function ur(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(sr));
-	return y(r, await ir.encrypt(e, r, t, n));
+var ir = 16, ar = 12, or = 1024, sr = /* @__PURE__ */ new Uint8Array();
+async function cr(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(ar));
+	return y(r, await nr.encrypt(e, r, t, n));
 }
-var dr = class {
+var lr = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= cr) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= or) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await ur(e, lr, t);
-		return t.fill(0), Ue(n);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await cr(e, sr, t);
+		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new qe(We(t)), i = await ir.decrypt(e, r.take(sr), lr, r.take(r.left));
-		for (let e = new qe(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(or)];
+		let r = new Ge(C(t)), i = await nr.decrypt(e, r.take(ar), sr, r.take(r.left));
+		for (let e = new Ge(i); e.left > 0;) {
+			let [t, r] = [e.integer(4), e.take(ir)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2910,20 +2916,20 @@ var dr = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return Ue(y(i, await ur(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await cr(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new qe(We(t)), r = n.integer(4), i = n.take(sr), a = this.keys.get(r);
+		let n = new Ge(C(t)), r = n.integer(4), i = n.take(ar), a = this.keys.get(r);
 		return a ? {
-			fields: et(await ir.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
-			nonce: Ge(i)
+			fields: Qe(await nr.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			nonce: Ue(i)
 		} : null;
 	}
 	erase() {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, fr = 3e4, pr = class {
+}, ur = 3e4, dr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
@@ -2933,7 +2939,7 @@ var dr = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = fr) {
+	grant(e, t = ur) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
@@ -2945,7 +2951,7 @@ var dr = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, mr = 3, hr = 10, gr = 3, _r = 30, vr = class {
+}, fr = 3, pr = 10, mr = 3, hr = 30, gr = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2955,10 +2961,10 @@ var dr = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= mr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= hr],
-				["swapped", a(gr, (t) => yr(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(_r, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= fr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= pr],
+				["swapped", a(mr, (t) => _r(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(hr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2966,61 +2972,97 @@ var dr = class {
 		});
 	}
 };
-function yr({ report: { origin: e }, owner: t }) {
+function _r({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: br } = crypto;
+var { subtle: vr } = crypto;
+async function yr() {
+	try {
+		return await br(await vr.generateKey("Ed25519", !1, ["sign", "verify"]));
+	} catch {
+		return br(await vr.generateKey({
+			name: "ECDSA",
+			namedCurve: "P-256"
+		}, !1, ["sign", "verify"]));
+	}
+}
+async function br({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await vr.exportKey("jwk", t);
+	return {
+		key: e,
+		jwk: r ? {
+			kty: "EC",
+			crv: "P-256",
+			x: n,
+			y: r
+		} : {
+			kty: "OKP",
+			crv: "Ed25519",
+			x: n
+		}
+	};
+}
 async function xr({ key: e }, t) {
-	return new Uint8Array(await br.sign(e.algorithm.name === "ECDSA" ? {
+	return new Uint8Array(await vr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-async function Sr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+function Sr(e, t) {
+	return xr(e, y(v("sotto kms 1 client"), b(0, 1), t));
+}
+async function Cr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: Cr(),
+		jti: wr(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
 	};
-	r && (o.ath = Ue(await Ke(v(r)))), i && (o.nonce = i);
+	r && (o.ath = S(await We(v(r)))), i && (o.nonce = i);
 	let s = [{
 		typ: "dpop+jwt",
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
-	}, o].map((e) => Ue(v(JSON.stringify(e)))).join(".");
-	return `${s}.${Ue(await xr(e, v(s)))}`;
+	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
+	return `${s}.${S(await xr(e, v(s)))}`;
 }
-function Cr() {
-	return Ue(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
+function wr() {
+	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: wr } = crypto, Tr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
-async function Er(e, t, n) {
+var { subtle: Tr } = crypto, Er = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
+async function Dr(e, t, n) {
+	return {
+		attestation: t,
+		key: e.jwk,
+		signature: S(await xr(e, Er(n)))
+	};
+}
+async function Or(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Dr(r, n), s = Or(i);
-		if (!o || o.jkt !== Ue(await Ke(v(JSON.stringify(s))))) return null;
+		let { attestation: r, key: i, signature: a } = e, o = await kr(r, n), s = Ar(i);
+		if (!o || o.jkt !== S(await We(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await wr.importKey("jwk", s, c, !1, ["verify"]);
-		return await wr.verify(c, l, We(a), Tr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await Tr.importKey("jwk", s, c, !1, ["verify"]);
+		return await Tr.verify(c, l, C(a), Er(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Dr(e, t) {
+async function kr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await wr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await wr.verify("Ed25519", t, We(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(We(r)));
+		let t = await Tr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await Tr.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
-function Or(e) {
+function Ar(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -3033,7 +3075,7 @@ function Or(e) {
 	};
 }
 // src/e2ee/identities.ts
-var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
+var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 	service = null;
 	provider;
 	room;
@@ -3044,7 +3086,7 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Ar;
+	retryMs = Mr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -3055,13 +3097,13 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 	noteLeaves(e) {
 		let t = e.map((e) => ({
 			...e,
-			participant: it(e.credential).participant
+			participant: nt(e.credential).participant
 		}));
 		this.noteJoins("group", t.map((e) => e.participant));
 		let n = this.checks;
 		this.checks = /* @__PURE__ */ new Map();
 		for (let { participant: e, credential: r, signatureKey: i } of t) {
-			let t = et(r).identity;
+			let t = Qe(r).identity;
 			if (t === void 0) continue;
 			let a = n.get(e);
 			a && x(a.leaf.signatureKey, i) && x(a.credential, r) || (a = {
@@ -3090,7 +3132,7 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Mr);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Pr);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3099,7 +3141,7 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Ar;
+				this.retryMs = Mr;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -3110,18 +3152,18 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, jr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Nr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - kr), i = await Er(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Er(t, e, r.keys));
+		let r = await this.issuerSince(n - jr), i = await Or(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Or(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
-			name: nt(i.name),
+			name: et(i.name),
 			email: i.email,
 			organization: i.org
 		};
@@ -3136,13 +3178,13 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 		}
 		return this.issuer;
 	}
-}, Pr = 4096, k = class extends Error {
+}, Ir = 4096, j = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Fr = class {
+}, Lr = class {
 	mls;
 	room;
 	self;
@@ -3161,17 +3203,17 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 		return this.entered;
 	}
 	async apply() {
-		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => rt(this.self, await this.hooks.prove(e)))), Ue(this.applicant.keyPackage);
+		return this.leave(), this.applicant = this.lastApplicant = await (this.lastApplicant?.renew() ?? this.mls.newApplicant(async (e) => tt(this.self, await this.hooks.prove(e)))), S(this.applicant.keyPackage);
 	}
 	async commit(e) {
 		this.checkOrder(e.epoch);
-		let t = e.create ? await this.applicant?.createGroup(Qe({
+		let t = e.create ? await this.applicant?.createGroup(Xe({
 			room: this.room,
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new k("handshake", "the task does not fit the group");
-		let n = Lr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => We(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new j("handshake", "the task does not fit the group");
+		let n = zr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3187,65 +3229,65 @@ var kr = 6e4, Ar = 2e3, jr = 6e4, Mr = 864e5, Nr = class {
 	async applyCommit(e, t) {
 		this.checkOrder(e);
 		let { pending: n } = this;
-		if (n && Ue(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new k("handshake", "a commit arrived outside the group");
-		return this.enter(e, await this.entered.mls.process(We(t)));
+		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
+		if (!this.entered) throw new j("handshake", "a commit arrived outside the group");
+		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new k("handshake", "a Welcome arrived without a KeyPackage");
-		return this.enter(e, await this.applicant.join(We(t)));
+		if (this.checkOrder(e), !this.applicant) throw new j("handshake", "a Welcome arrived without a KeyPackage");
+		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new k("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new j("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
-			let n = await this.mls.inspect(We(t)), r = at(n);
+			let n = await this.mls.inspect(C(t)), r = rt(n);
 			return this.isImpostor(n) && this.hooks.refusedImpostor(r), r.participant !== e || this.isImpostor(n) || !this.hooks.mayAdd(r) ? !1 : (r.connector && this.sponsored.set(e, r.connector.key), !0);
 		} catch {
 			return !1;
 		}
 	}
 	isImpostor({ credential: e, signatureKey: t }) {
-		let n = this.signatureKeys.get(it(e).participant);
+		let n = this.signatureKeys.get(nt(e).participant);
 		return n !== void 0 && !x(n, t);
 	}
 	enter(e, t) {
-		let { room: n, pin: r, epochOffset: i } = $e(t.groupId);
-		if (s(r, this.hooks.pin())) throw new k("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new k("handshake", "the group is of another room, policy or epoch");
+		let { room: n, pin: r, epochOffset: i } = Ze(t.groupId);
+		if (s(r, this.hooks.pin())) throw new j("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new j("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new k("impostor", "a participant has another signature key", it(a.credential).name);
+		if (a) throw new j("impostor", "a participant has another signature key", nt(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: Lr(t)
+			members: zr(t)
 		};
-		Ir(this.entered, o, r);
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new k("connector", "a connector names this client, which did not add it");
-		for (let e of t.leaves) this.signatureKeys.set(it(e.credential).participant, e.signatureKey);
+		Rr(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new j("connector", "a connector names this client, which did not add it");
+		for (let e of t.leaves) this.signatureKeys.set(nt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Ir(e, { mls: t, members: n }, r) {
+function Rr(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new k("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new j("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new k("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new j("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Lr({ leaves: e }) {
-	let t = new Map(e.map((e) => [e.index, at(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new k("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Pr)) throw new k("handshake", "the group is too large");
+function zr({ leaves: e }) {
+	let t = new Map(e.map((e) => [e.index, rt(e)]));
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new j("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Ir)) throw new j("handshake", "the group is too large");
 	return t;
 }
-function Rr(e, t, n, r) {
+function Br(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3272,14 +3314,14 @@ function Rr(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var zr = "sotto.v1", Br = {
+var Vr = "sotto.v1", Hr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Vr = {
+}, Ur = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3289,7 +3331,7 @@ var zr = "sotto.v1", Br = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Hr = 4096, Ur = class {
+}, Wr = 4096, Gr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3316,7 +3358,7 @@ var zr = "sotto.v1", Br = {
 		return n && {
 			...e,
 			text: n.text,
-			name: nt(String(n.name ?? ""))
+			name: et(String(n.name ?? ""))
 		};
 	}
 	async openEdit(e, t) {
@@ -3346,8 +3388,8 @@ var zr = "sotto.v1", Br = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Br.chatBytes) throw new i("too_large");
-		if (tt(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
+		if (v(t).length > Hr.chatBytes) throw new i("too_large");
+		if ($e(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
 			sealed: await this.keys.seal(r, e, {
@@ -3367,12 +3409,12 @@ var zr = "sotto.v1", Br = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Hr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Wr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: tt(o.slice(0, Br.chatBytes))
+			text: $e(o.slice(0, Hr.chatBytes))
 		});
 	}
-}, Wr = 15e3, Gr = class {
+}, Kr = 15e3, qr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3382,7 +3424,7 @@ var zr = "sotto.v1", Br = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > Wr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Kr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3400,12 +3442,12 @@ var zr = "sotto.v1", Br = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Wr : t - n <= Wr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Kr : t - n <= Kr;
 	}
-}, Kr = {
+}, Jr = {
 	admit: 6e4,
 	dial: 18e4
-}, qr = class {
+}, Yr = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	constructor(e) {
@@ -3413,7 +3455,7 @@ var zr = "sotto.v1", Br = {
 	}
 	grant(e, t, n) {
 		if (this.consents.has(e)) return;
-		let r = new pr(this.self);
+		let r = new dr(this.self);
 		r.grant(t, n), this.consents.set(e, r);
 	}
 	cancel(e) {
@@ -3425,7 +3467,7 @@ var zr = "sotto.v1", Br = {
 	admit(e, t) {
 		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
 	}
-}, Jr = class {
+}, Xr = class {
 	messages;
 	send;
 	state;
@@ -3491,7 +3533,7 @@ var zr = "sotto.v1", Br = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Yr = 5e3, Xr = 1e3, Zr = class {
+}, Zr = 5e3, Qr = 1e3, $r = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3510,7 +3552,7 @@ var zr = "sotto.v1", Br = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Xr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Qr)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3519,7 +3561,7 @@ var zr = "sotto.v1", Br = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Yr);
+		}, Zr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3535,14 +3577,14 @@ var zr = "sotto.v1", Br = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, Qr = 6e4, $r = 15e3, ei = 5e3, ti = 1e3, ni = [
+}, ei = 6e4, ti = 15e3, ni = 5e3, ri = 1e3, ii = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], ri = /* @__PURE__ */ new Uint8Array(), ii = (e) => e.exportSecret("sotto chat history 1", ri, 16), ai = class {
+], ai = /* @__PURE__ */ new Uint8Array(), oi = (e) => e.exportSecret("sotto chat history 1", ai, 16), si = class {
 	frames;
 	text;
 	consent;
@@ -3552,9 +3594,9 @@ var zr = "sotto.v1", Br = {
 	membership;
 	transitions;
 	identities;
-	chatKeys = new dr();
-	rosterWatch = new Gr();
-	frameWatch = new vr();
+	chatKeys = new lr();
+	rosterWatch = new qr();
+	frameWatch = new gr();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3563,10 +3605,10 @@ var zr = "sotto.v1", Br = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new pr(r), this.telephones = new qr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new dr(r), this.telephones = new Yr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new Zr(this.frames, () => this.publish()), this.identities = new Nr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Fr(e.mls, n, {
+		}), this.transitions = new $r(this.frames, () => this.publish()), this.identities = new Fr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Lr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3582,16 +3624,16 @@ var zr = "sotto.v1", Br = {
 				name: e
 			})
 		});
-		let o = new Ur(this.chatKeys, {
+		let o = new Gr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Jr(o, a.request, () => t.get());
+		this.text = new Xr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), ti), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), ri), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3619,7 +3661,7 @@ var zr = "sotto.v1", Br = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ei);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ni);
 				return;
 		}
 	}
@@ -3650,7 +3692,7 @@ var zr = "sotto.v1", Br = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			_("e2ee failed", String(e)), this.alarm(e instanceof k ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof j ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3663,7 +3705,7 @@ var zr = "sotto.v1", Br = {
 		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new k("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new j("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3673,7 +3715,7 @@ var zr = "sotto.v1", Br = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: oi(e),
+			causes: ci(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3693,12 +3735,12 @@ var zr = "sotto.v1", Br = {
 	}
 	async commit(e) {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
-			commit: Ue(t),
-			welcome: n ? Ue(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await ii(r)) : ""
+			commit: S(t),
+			welcome: n ? S(n) : "",
+			chatKeys: n ? await this.chatKeys.wrap(await oi(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = Qr;
+			let n = { ...a }, r = ei;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3714,19 +3756,19 @@ var zr = "sotto.v1", Br = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof k && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof j && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", ri, 16)), n && await this.chatKeys.unwrap(await ii(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", ai, 16)), n && await this.chatKeys.unwrap(await oi(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", ri, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", ai, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Rr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Br(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3735,7 +3777,7 @@ var zr = "sotto.v1", Br = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + $r;
+		let t = performance.now() + ti;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3777,7 +3819,7 @@ var zr = "sotto.v1", Br = {
 			policy: this.state?.policy ?? "preferred",
 			epoch: this.previous?.number ?? 0,
 			...t !== "fallback" && { causes: [] },
-			code: e ? ot(e.mls.authenticator) : "",
+			code: e ? it(e.mls.authenticator) : "",
 			members: [...e?.members.values() ?? []].map((e) => this.identities.describe(e)),
 			identityService: this.identities.service
 		} });
@@ -3794,49 +3836,49 @@ var zr = "sotto.v1", Br = {
 		});
 	}
 };
-function oi({ fallback: e }) {
+function ci({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: ni.find((t) => t === e?.kind) ?? "policy",
+		kind: ii.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var si = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ci = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", si], { type: "text/javascript;charset=utf-8" });
-function li(e) {
+var li = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ui = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", li], { type: "text/javascript;charset=utf-8" });
+function di(e) {
 	let t;
 	try {
-		if (t = ci && (self.URL || self.webkitURL).createObjectURL(ci), !t) throw "";
+		if (t = ui && (self.URL || self.webkitURL).createObjectURL(ui), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(si), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(li), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var ui = 1e4, di = { encodedInsertableStreams: !0 };
-function fi(e) {
-	return new mi(e);
+var fi = 1e4, pi = { encodedInsertableStreams: !0 };
+function mi(e) {
+	return new gi(e);
 }
-async function pi() {
+async function hi() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new li();
+		e = new di();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), ui), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), fi), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var mi = class {
+var gi = class {
 	hooks;
-	worker = new li();
+	worker = new di();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3895,18 +3937,18 @@ var mi = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && hi(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && _i(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function hi(e) {
+async function _i(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function A(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3915,7 +3957,7 @@ function A(e, t) {
 		}
 	};
 }
-function j(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3935,7 +3977,7 @@ function j(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function M(e, t) {
+function P(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3944,13 +3986,13 @@ function M(e, t) {
 		}
 	};
 }
-function N(e, t) {
-	return _i(e, t, (e, t) => t);
+function F(e, t) {
+	return yi(e, t, (e, t) => t);
 }
-function gi(e, t) {
+function vi(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function _i(e, t, n) {
+function yi(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -3962,23 +4004,23 @@ function _i(e, t, n) {
 		}
 	};
 }
-function vi(e) {
+function bi(e) {
 	return () => [e, 0];
 }
-function yi() {
+function xi() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function P(e) {
+function I(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function F(e, t) {
+function L(e, t) {
 	return (n) => e(t(n));
 }
-function I(e, t) {
+function R(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -3990,48 +4032,48 @@ function I(e, t) {
 		return [i, a];
 	};
 }
-function bi(e) {
-	return (t) => I(e, (e) => e)(t);
+function Si(e) {
+	return (t) => R(e, (e) => e)(t);
 }
-var xi = [0, () => {}], Si = (e) => [1, (t, n) => {
+var Ci = [0, () => {}], wi = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Ci = (e, t) => {
+}], Ti = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, L = (e) => [2, (t, n) => {
+}, z = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], wi = (e, t) => {
+}], Ei = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, R = (e) => [4, (t, n) => {
+}, B = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], z = (e, t) => {
+}], Di = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Ti = (e) => [8, (t, n) => {
+}, Oi = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Ei = (e, t) => {
+}], ki = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
 	} catch {
 		return;
 	}
-}, B = (e) => {
-	let [t, n] = Di(e.length);
+}, V = (e) => {
+	let [t, n] = Ai(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Di(e) {
+function Ai(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -4043,38 +4085,38 @@ function Di(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new D("Length too large to encode (max is 2^30 - 1)");
+	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function Oi(e, t = 0) {
-	if (t >= e.length) throw new D("Offset beyond buffer");
+function ji(e, t = 0) {
+	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new D("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new k("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new D("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new k("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new D("8-byte length not supported in this implementation");
+	throw new k("8-byte length not supported in this implementation");
 }
-var V = (e, t) => {
-	if (t >= e.length) throw new D("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Oi(e, t), i = r + n;
-	if (t + i > e.length) throw new D("Data length exceeds buffer");
+var H = (e, t) => {
+	if (t >= e.length) throw new k("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = ji(e, t), i = r + n;
+	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function H(e) {
+function U(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -4083,15 +4125,15 @@ function H(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Di(n);
+		let [i, a] = Ai(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function U(e) {
+function W(e) {
 	return (t, n) => {
-		let r = V(t, n);
+		let r = H(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -4103,42 +4145,42 @@ function U(e) {
 		return [s, a];
 	};
 }
-function ki(e) {
-	return I([H(I([F(B, Vn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
-function Ai(e) {
-	return A(U(j([A(V, Bn), e], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
-}
-function ji(e, t) {
-	return F(H(I([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
-}
-function Mi(e, t) {
-	return A(U(j([e, t], (e, t) => [e, t])), (e) => {
-		let t = {};
-		for (let [n, r] of e) t[n] = r;
-		return t;
-	});
+function Mi(e) {
+	return R([U(R([L(V, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
 function Ni(e) {
-	return F(H(I([Ti, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+	return M(W(N([M(H, Rn), e], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
 }
-function Pi(e) {
-	return A(U(j([Ei, e], (e, t) => [e, t])), (e) => new Map(e));
+function Pi(e, t) {
+	return L(U(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Fi(e, t) {
+	return M(W(N([e, t], (e, t) => [e, t])), (e) => {
+		let t = {};
+		for (let [n, r] of e) t[n] = r;
+		return t;
+	});
+}
+function Ii(e) {
+	return L(U(R([Oi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Li(e) {
+	return M(W(N([ki, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Fi(e, t, n) {
-	return n.digest(Ii(e, t));
+function Ri(e, t, n) {
+	return n.digest(zi(e, t));
 }
-function Ii(e, t) {
+function zi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return P(bi([B, B]))([n, t]);
+	return I(Si([V, V]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Li(e) {
+function Bi(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4151,9 +4193,9 @@ function Li(e) {
 		}];
 	};
 }
-function Ri(e) {
+function Vi(e) {
 	return (t, n) => {
-		if (Ci(t, n)?.[0] == 1) {
+		if (Ti(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4161,29 +4203,29 @@ function Ri(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function zi(e) {
-	return (t) => Object.values(e).includes(t) ? Bi(e)[t] : void 0;
+function Hi(e) {
+	return (t) => Object.values(e).includes(t) ? Ui(e)[t] : void 0;
 }
-function Bi(e) {
+function Ui(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Vi(e) {
+function Wi(e) {
 	return (t) => {
-		let n = zi(e)(t);
+		let n = Hi(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Hi(e) {
+function Gi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Ui = {
+var Ki = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4203,225 +4245,225 @@ var Ui = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Wi = F(L, Hi(Ui)), Gi = M(wi, Vi(Ui)), Ki = {
+}, qi = L(z, Gi(Ki)), Ji = P(Ei, Wi(Ki)), Yi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, qi = F(L, (e) => Ki[e]), Ji = M(wi, zi(Ki));
+}, Xi = L(z, (e) => Yi[e]), Zi = P(Ei, Hi(Yi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function W(e, t) {
+function G(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Yi = (e) => typeof e == "number" ? L(e) : qi(e), Xi = gi(Ji, wi), Zi = I([Yi, B], (e) => [e.extensionType, e.extensionData]), Qi = j([Xi, V], (e, t) => ({
+var Qi = (e) => typeof e == "number" ? z(e) : Xi(e), $i = vi(Zi, Ei), ea = R([Qi, V], (e) => [e.extensionType, e.extensionData]), ta = N([$i, H], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function $i(e, t) {
-	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
+function na(e, t) {
+	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
 }
-function ea(e, t) {
-	return e.length === t.length && e.every((e, n) => $i(e, t[n]));
+function ra(e, t) {
+	return e.length === t.length && e.every((e, n) => na(e, t[n]));
 }
-function ta(e, t) {
-	return e.filter((e) => !na(e.extensionType)).every((e) => t.extensions.includes(ra(e.extensionType)));
+function ia(e, t) {
+	return e.filter((e) => !aa(e.extensionType)).every((e) => t.extensions.includes(oa(e.extensionType)));
 }
-function na(e) {
+function aa(e) {
 	return typeof e != "number";
 }
-function ra(e) {
-	return typeof e == "number" ? e : Ki[e];
+function oa(e) {
+	return typeof e == "number" ? e : Yi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function ia(e, t, n, r) {
-	return r.sign(e, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function sa(e, t, n, r) {
+	return r.sign(e, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function aa(e, t, n, r, i) {
-	return i.verify(e, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function ca(e, t, n, r, i) {
+	return i.verify(e, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var oa = { mls10: 1 }, sa = F(L, (e) => oa[e]), ca = M(wi, zi(oa)), la = {
+var la = { mls10: 1 }, ua = L(z, (e) => la[e]), da = P(Ei, Hi(la)), fa = {
 	basic: 1,
 	x509: 2
-}, ua = F(L, Hi(la)), da = M(wi, Vi(la)), fa = I([
-	H(sa),
-	H(Wi),
-	H(L),
-	H(L),
-	H(ua)
+}, pa = L(z, Gi(fa)), ma = P(Ei, Wi(fa)), ha = R([
+	U(ua),
+	U(qi),
+	U(z),
+	U(z),
+	U(pa)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), pa = j([
-	U(ca),
-	U(Gi),
-	U(wi),
-	U(wi),
-	U(da)
+]), ga = N([
+	W(da),
+	W(Ji),
+	W(Ei),
+	W(Ei),
+	W(ma)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), ma = I([ua, B], (e) => [e.credentialType, e.identity]), ha = I([ua, H(B)], (e) => [e.credentialType, e.certificates]), ga = I([ua, B], (e) => [e.credentialType, e.data]), _a = (e) => {
+})), _a = R([pa, V], (e) => [e.credentialType, e.identity]), va = R([pa, U(V)], (e) => [e.credentialType, e.certificates]), ya = R([pa, V], (e) => [e.credentialType, e.data]), ba = (e) => {
 	switch (e.credentialType) {
-		case "basic": return ma(e);
-		case "x509": return ha(e);
-		default: return ga(e);
+		case "basic": return _a(e);
+		case "x509": return va(e);
+		default: return ya(e);
 	}
-}, va = A(V, (e) => ({
+}, xa = M(H, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), ya = A(U(V), (e) => ({
+})), Sa = M(W(H), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), ba = N(da, (e) => {
+})), Ca = F(ma, (e) => {
 	switch (e) {
-		case "basic": return va;
-		case "x509": return ya;
+		case "basic": return xa;
+		case "x509": return Sa;
 	}
-}), xa = {
+}), wa = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Sa = F(Si, (e) => xa[e]), Ca = M(Ci, zi(xa)), wa = I([Ti, Ti], (e) => [e.notBefore, e.notAfter]), Ta = j([Ei, Ei], (e, t) => ({
+}, Ta = L(wi, (e) => wa[e]), Ea = P(Ti, Hi(wa)), Da = R([Oi, Oi], (e) => [e.notBefore, e.notAfter]), Oa = N([ki, ki], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Ea = {
+})), ka = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Da = I([
-	B,
-	B,
-	_a,
-	fa
+}, Aa = R([
+	V,
+	V,
+	ba,
+	ha
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Oa = j([
-	V,
-	V,
-	ba,
-	pa
+]), ja = N([
+	H,
+	H,
+	Ca,
+	ga
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), ka = I([
-	Sa,
-	wa,
-	H(Zi)
+})), Ma = R([
+	Ta,
+	Da,
+	U(ea)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Aa = I([Sa, H(Zi)], (e) => [e.leafNodeSource, e.extensions]), ja = I([
-	Sa,
-	B,
-	H(Zi)
+]), Na = R([Ta, U(ea)], (e) => [e.leafNodeSource, e.extensions]), Pa = R([
+	Ta,
+	V,
+	U(ea)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ma = (e) => {
+]), Fa = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return ka(e);
-		case "update": return Aa(e);
-		case "commit": return ja(e);
+		case "key_package": return Ma(e);
+		case "update": return Na(e);
+		case "commit": return Pa(e);
 	}
-}, Na = j([Ta, U(Qi)], (e, t) => ({
+}, Ia = N([Oa, W(ta)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Pa = A(U(Qi), (e) => ({
+})), La = M(W(ta), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Fa = j([V, U(Qi)], (e, t) => ({
+})), Ra = N([H, W(ta)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ia = N(Ca, (e) => {
+})), za = F(Ea, (e) => {
 	switch (e) {
-		case "key_package": return Na;
-		case "update": return Pa;
-		case "commit": return Fa;
+		case "key_package": return Ia;
+		case "update": return La;
+		case "commit": return Ra;
 	}
-}), La = I([
-	Aa,
-	B,
-	R
+}), Ba = R([
+	Na,
+	V,
+	B
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ra = I([
-	ja,
-	B,
-	R
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), za = (e) => {
-	switch (e.leafNodeSource) {
-		case "key_package": return ka(e);
-		case "update": return La(e);
-		case "commit": return Ra(e);
-	}
-}, Ba = j([
+]), Va = R([
 	Pa,
 	V,
-	z
+	B
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Ha = (e) => {
+	switch (e.leafNodeSource) {
+		case "key_package": return Ma(e);
+		case "update": return Ba(e);
+		case "commit": return Va(e);
+	}
+}, Ua = N([
+	La,
+	H,
+	Di
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Va = j([
-	Fa,
-	V,
-	z
+})), Wa = N([
+	Ra,
+	H,
+	Di
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-N(Ca, (e) => {
+F(Ea, (e) => {
 	switch (e) {
-		case "key_package": return Na;
-		case "update": return Ba;
-		case "commit": return Va;
+		case "key_package": return Ia;
+		case "update": return Ua;
+		case "commit": return Wa;
 	}
 });
-var Ha = I([Da, za], (e) => [e, e]), Ua = I([
-	Da,
-	Ma,
-	B
+var Ga = R([Aa, Ha], (e) => [e, e]), Ka = R([
+	Aa,
+	Fa,
+	V
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Wa = j([
-	Oa,
-	Ia,
-	V
+]), qa = N([
+	ja,
+	za,
+	H
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ga = M(Wa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ka = M(Wa, (e) => e.leafNodeSource === "commit" ? e : void 0), qa = M(Wa, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Ja(e, t, n) {
+})), Ja = P(qa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ya = P(qa, (e) => e.leafNodeSource === "commit" ? e : void 0), Xa = P(qa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Za(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4441,66 +4483,66 @@ function Ja(e, t, n) {
 		};
 	}
 }
-async function Ya(e, t, n) {
+async function Qa(e, t, n) {
 	return {
 		...e,
-		signature: await ia(t, "LeafNodeTBS", P(Ha)(e), n)
+		signature: await sa(t, "LeafNodeTBS", I(Ga)(e), n)
 	};
 }
-async function Xa(e, t, n) {
+async function $a(e, t, n) {
 	return {
 		...e,
-		signature: await ia(t, "LeafNodeTBS", P(Ha)(e), n)
+		signature: await sa(t, "LeafNodeTBS", I(Ga)(e), n)
 	};
 }
-function Za(e, t, n, r) {
-	return aa(e.signaturePublicKey, "LeafNodeTBS", P(Ha)(Ja(e, t, n)), e.signature, r);
+function eo(e, t, n, r) {
+	return ca(e.signaturePublicKey, "LeafNodeTBS", I(Ga)(Za(e, t, n)), e.signature, r);
 }
-function Qa(e, t) {
-	return aa(e.signaturePublicKey, "LeafNodeTBS", P(Ha)(e), e.signature, t);
+function to(e, t) {
+	return ca(e.signaturePublicKey, "LeafNodeTBS", I(Ga)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var $a = I([
-	sa,
-	Wi,
-	B,
-	Ua,
-	H(Zi)
+var no = R([
+	ua,
+	qi,
+	V,
+	Ka,
+	U(ea)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), eo = j([
-	ca,
-	Gi,
-	V,
-	Ga,
-	U(Qi)
+]), ro = N([
+	da,
+	Ji,
+	H,
+	Ja,
+	W(ta)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), to = I([$a, B], (e) => [e, e.signature]), no = j([eo, V], (e, t) => ({
+})), io = R([no, V], (e) => [e, e.signature]), ao = N([ro, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function ro(e, t, n) {
+async function oo(e, t, n) {
 	return {
 		...e,
-		signature: await ia(t, "KeyPackageTBS", P($a)(e), n)
+		signature: await sa(t, "KeyPackageTBS", I(no)(e), n)
 	};
 }
-async function io(e, t) {
-	return aa(e.leafNode.signaturePublicKey, "KeyPackageTBS", P($a)(e), e.signature, t);
+async function so(e, t) {
+	return ca(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(no)(e), e.signature, t);
 }
-function ao(e, t) {
-	return Fi("MLS 1.0 KeyPackage Reference", P(to)(e), t);
+function co(e, t) {
+	return Ri("MLS 1.0 KeyPackage Reference", I(io)(e), t);
 }
-async function oo(e, t, n, r, i, a, o) {
+async function lo(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4515,22 +4557,22 @@ async function oo(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await ro({
+		publicPackage: await oo({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await Xa(u, i.signKey, a.signature),
+			leafNode: await $a(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function G(e, t, n, r, i) {
-	return i.expand(e, P(bi([
-		L,
-		B,
-		B
+function uo(e, t, n, r, i) {
+	return i.expand(e, I(Si([
+		z,
+		V,
+		V
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
@@ -4538,75 +4580,75 @@ function G(e, t, n, r, i) {
 	]), r);
 }
 async function K(e, t, n) {
-	return G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return uo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function so(e, t, n, r, i) {
-	return G(e, t, P(R)(n), r, i);
+async function fo(e, t, n, r, i) {
+	return uo(e, t, I(B)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var co = {
+var po = {
 	external: 1,
 	resumption: 2
-}, lo = F(Si, (e) => co[e]), uo = M(Ci, zi(co)), fo = {
+}, mo = L(wi, (e) => po[e]), ho = P(Ti, Hi(po)), go = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, po = F(Si, (e) => fo[e]), mo = M(Ci, zi(fo)), ho = I([lo, B], (e) => [e.psktype, e.pskId]), go = I([
-	lo,
-	po,
-	B,
-	Ti
+}, _o = L(wi, (e) => go[e]), vo = P(Ti, Hi(go)), yo = R([mo, V], (e) => [e.psktype, e.pskId]), bo = R([
+	mo,
+	_o,
+	V,
+	Oi
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), _o = j([
-	mo,
-	V,
-	Ei
+]), xo = N([
+	vo,
+	H,
+	ki
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), vo = (e) => {
+})), So = (e) => {
 	switch (e.psktype) {
-		case "external": return ho(e);
-		case "resumption": return go(e);
+		case "external": return yo(e);
+		case "resumption": return bo(e);
 	}
-}, yo = N(uo, (e) => {
+}, Co = F(ho, (e) => {
 	switch (e) {
-		case "external": return A(V, (t) => ({
+		case "external": return M(H, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return A(_o, (t) => ({
+		case "resumption": return M(xo, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), bo = I([vo, B], (e) => [e, e.pskNonce]), xo = j([yo, V], (e, t) => ({
+}), wo = R([So, V], (e) => [e, e.pskNonce]), To = N([Co, H], (e, t) => ({
 	...e,
 	pskNonce: t
-})), So = I([
-	bo,
-	L,
-	L
+})), Eo = R([
+	wo,
+	z,
+	z
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Co(e, t, n, r, i, a) {
+async function Do(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await G(await a.kdf.extract(o, n), "derived psk", P(So)({
+	return a.kdf.extract(await uo(await a.kdf.extract(o, n), "derived psk", I(Eo)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var wo = {
+var Oo = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4614,111 +4656,111 @@ var wo = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, To = F(L, (e) => wo[e]), Eo = M(wi, zi(wo)), Do = F(to, (e) => e.keyPackage), Oo = A(no, (e) => ({ keyPackage: e })), ko = F(Ua, (e) => e.leafNode), Ao = A(qa, (e) => ({ leafNode: e })), jo = F(R, (e) => e.removed), Mo = A(z, (e) => ({ removed: e })), No = F(bo, (e) => e.preSharedKeyId), Po = A(xo, (e) => ({ preSharedKeyId: e })), Fo = I([
-	B,
-	sa,
-	Wi,
-	H(Zi)
+}, ko = L(z, (e) => Oo[e]), Ao = P(Ei, Hi(Oo)), jo = L(io, (e) => e.keyPackage), Mo = M(ao, (e) => ({ keyPackage: e })), No = L(Ka, (e) => e.leafNode), Po = M(Xa, (e) => ({ leafNode: e })), Fo = L(B, (e) => e.removed), Io = M(Di, (e) => ({ removed: e })), Lo = L(wo, (e) => e.preSharedKeyId), Ro = M(To, (e) => ({ preSharedKeyId: e })), zo = R([
+	V,
+	ua,
+	qi,
+	U(ea)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Io = j([
-	V,
-	ca,
-	Gi,
-	U(Qi)
+]), Bo = N([
+	H,
+	da,
+	Ji,
+	W(ta)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Lo = F(B, (e) => e.kemOutput), Ro = A(V, (e) => ({ kemOutput: e })), zo = F(H(Zi), (e) => e.extensions), Bo = A(U(Qi), (e) => ({ extensions: e })), Vo = I([To, Do], (e) => [e.proposalType, e.add]), Ho = I([To, ko], (e) => [e.proposalType, e.update]), Uo = I([To, jo], (e) => [e.proposalType, e.remove]), Wo = I([To, No], (e) => [e.proposalType, e.psk]), Go = I([To, Fo], (e) => [e.proposalType, e.reinit]), Ko = I([To, Lo], (e) => [e.proposalType, e.externalInit]), qo = I([To, zo], (e) => [e.proposalType, e.groupContextExtensions]), Jo = I([L, B], (e) => [e.proposalType, e.proposalData]), Yo = (e) => {
+})), Vo = L(V, (e) => e.kemOutput), Ho = M(H, (e) => ({ kemOutput: e })), Uo = L(U(ea), (e) => e.extensions), Wo = M(W(ta), (e) => ({ extensions: e })), Go = R([ko, jo], (e) => [e.proposalType, e.add]), Ko = R([ko, No], (e) => [e.proposalType, e.update]), qo = R([ko, Fo], (e) => [e.proposalType, e.remove]), Jo = R([ko, Lo], (e) => [e.proposalType, e.psk]), Yo = R([ko, zo], (e) => [e.proposalType, e.reinit]), Xo = R([ko, Vo], (e) => [e.proposalType, e.externalInit]), Zo = R([ko, Uo], (e) => [e.proposalType, e.groupContextExtensions]), Qo = R([z, V], (e) => [e.proposalType, e.proposalData]), $o = (e) => {
 	switch (e.proposalType) {
-		case "add": return Vo(e);
-		case "update": return Ho(e);
-		case "remove": return Uo(e);
-		case "psk": return Wo(e);
-		case "reinit": return Go(e);
-		case "external_init": return Ko(e);
-		case "group_context_extensions": return qo(e);
-		default: return Jo(e);
+		case "add": return Go(e);
+		case "update": return Ko(e);
+		case "remove": return qo(e);
+		case "psk": return Jo(e);
+		case "reinit": return Yo(e);
+		case "external_init": return Xo(e);
+		case "group_context_extensions": return Zo(e);
+		default: return Qo(e);
 	}
-}, Xo = A(Oo, (e) => ({
+}, es = M(Mo, (e) => ({
 	proposalType: "add",
 	add: e
-})), Zo = A(Ao, (e) => ({
+})), ts = M(Po, (e) => ({
 	proposalType: "update",
 	update: e
-})), Qo = A(Mo, (e) => ({
+})), ns = M(Io, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), $o = A(Po, (e) => ({
+})), rs = M(Ro, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), es = A(Io, (e) => ({
+})), is = M(Bo, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), ts = A(Ro, (e) => ({
+})), as = M(Ho, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), ns = A(Bo, (e) => ({
+})), os = M(Wo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function rs(e) {
-	return A(V, (t) => ({
+function ss(e) {
+	return M(H, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var is = gi(N(Eo, (e) => {
+var cs = vi(F(Ao, (e) => {
 	switch (e) {
-		case "add": return Xo;
-		case "update": return Zo;
-		case "remove": return Qo;
-		case "psk": return $o;
-		case "reinit": return es;
-		case "external_init": return ts;
-		case "group_context_extensions": return ns;
+		case "add": return es;
+		case "update": return ts;
+		case "remove": return ns;
+		case "psk": return rs;
+		case "reinit": return is;
+		case "external_init": return as;
+		case "group_context_extensions": return os;
 	}
-}), N(wi, (e) => rs(e))), as = {
+}), F(Ei, (e) => ss(e))), ls = {
 	proposal: 1,
 	reference: 2
-}, os = F(Si, (e) => as[e]), ss = M(Ci, zi(as)), cs = I([os, Yo], (e) => [e.proposalOrRefType, e.proposal]), ls = I([os, B], (e) => [e.proposalOrRefType, e.reference]), us = (e) => {
+}, us = L(wi, (e) => ls[e]), ds = P(Ti, Hi(ls)), fs = R([us, $o], (e) => [e.proposalOrRefType, e.proposal]), ps = R([us, V], (e) => [e.proposalOrRefType, e.reference]), ms = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return cs(e);
-		case "reference": return ls(e);
+		case "proposal": return fs(e);
+		case "reference": return ps(e);
 	}
-}, ds = N(ss, (e) => {
+}, hs = F(ds, (e) => {
 	switch (e) {
-		case "proposal": return A(is, (t) => ({
+		case "proposal": return M(cs, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return A(V, (t) => ({
+		case "reference": return M(H, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function fs(e, t, n, r, i) {
-	return i.seal(e, r, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function gs(e, t, n, r, i) {
+	return i.seal(e, r, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function ps(e, t, n, r, i, a) {
-	return a.open(e, r, i, P(bi([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function _s(e, t, n, r, i, a) {
+	return a.open(e, r, i, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var ms = I([
-	sa,
-	Wi,
-	B,
-	Ti,
-	B,
-	B,
-	H(Zi)
+var vs = R([
+	ua,
+	qi,
+	V,
+	Oi,
+	V,
+	V,
+	U(ea)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4727,14 +4769,14 @@ var ms = I([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), hs = j([
-	ca,
-	Gi,
-	V,
-	Ei,
-	V,
-	V,
-	U(Qi)
+]), ys = N([
+	da,
+	Ji,
+	H,
+	ki,
+	H,
+	H,
+	W(ta)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4744,29 +4786,29 @@ var ms = I([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function gs(e, t, n, r) {
+async function bs(e, t, n, r) {
 	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return G(await n.extract(t, i), "epoch", P(ms)(e), n.size, n);
+	return uo(await n.extract(t, i), "epoch", I(vs)(e), n.size, n);
 }
-async function _s(e, t, n, r) {
-	return G(await r.extract(t, n), "joiner", P(ms)(e), r.size, r);
+async function xs(e, t, n, r) {
+	return uo(await r.extract(t, n), "joiner", I(vs)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var vs = {
+var Ss = {
 	leaf: 1,
 	parent: 2
-}, ys = F(Si, (e) => vs[e]), bs = M(Ci, zi(vs)), xs = I([
-	B,
-	B,
-	H(R)
+}, Cs = L(wi, (e) => Ss[e]), ws = P(Ti, Hi(Ss)), Ts = R([
+	V,
+	V,
+	U(B)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Ss = j([
-	V,
-	V,
-	U(z)
+]), Es = N([
+	H,
+	H,
+	W(Di)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4779,123 +4821,123 @@ function q(e) {
 function J(e) {
 	return e;
 }
-function Cs(e) {
+function Ds(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function ws(e) {
+function Os(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function Ts(e) {
+function ks(e) {
 	return e % 2 == 0;
 }
 function Y(e) {
 	return q(e * 2);
 }
-function Es(e) {
+function As(e) {
 	return J(e / 2);
 }
 function X(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Ds(e) {
+function js(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Os(e) {
-	return q((1 << Cs(e)) - 1);
+function Ms(e) {
+	return q((1 << Ds(e)) - 1);
 }
-function ks(e) {
-	return Os(Ds(e));
+function Ns(e) {
+	return Ms(js(e));
 }
-function As(e) {
-	let t = ws(e);
-	if (t === 0) throw new O("leaf node has no children");
+function Ps(e) {
+	let t = Os(e);
+	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 1 << t - 1);
 }
-function js(e) {
-	let t = ws(e);
-	if (t === 0) throw new O("leaf node has no children");
+function Fs(e) {
+	let t = Os(e);
+	if (t === 0) throw new A("leaf node has no children");
 	return q(e ^ 3 << t - 1);
 }
-function Ms(e, t) {
-	if (e === ks(t)) throw new O("root node has no parent");
-	let n = ws(e), r = e >> n + 1 & 1;
+function Is(e, t) {
+	if (e === Ns(t)) throw new A("root node has no parent");
+	let n = Os(e), r = e >> n + 1 & 1;
 	return q((e | 1 << n) ^ r << n + 1);
 }
-function Ns(e, t) {
-	let n = Ms(e, t);
-	return e < n ? js(n) : As(n);
+function Ls(e, t) {
+	let n = Is(e, t);
+	return e < n ? Fs(n) : Ps(n);
 }
-function Ps(e, t) {
-	let n = ks(t);
+function Rs(e, t) {
+	let n = Ns(t);
 	if (e === n) return [];
 	let r = [];
-	for (; e !== n;) e = Ms(e, t), r.push(e);
+	for (; e !== n;) e = Is(e, t), r.push(e);
 	return r;
 }
-function Fs(e, t) {
-	if (e === ks(t)) return [];
-	let n = Ps(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Ns(e, t));
+function zs(e, t) {
+	if (e === Ns(t)) return [];
+	let n = Rs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Ls(e, t));
 }
-function Is(e, t, n) {
-	return Ps(e, X(n)).includes(t);
+function Bs(e, t, n) {
+	return Rs(e, X(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Ls = (e) => {
+var Vs = (e) => {
 	switch (e.nodeType) {
-		case "parent": return I([ys, xs], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return I([ys, Ua], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return R([Cs, Ts], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return R([Cs, Ka], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Rs = N(bs, (e) => {
+}, Hs = F(ws, (e) => {
 	switch (e) {
-		case "parent": return A(Ss, (t) => ({
+		case "parent": return M(Es, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return A(Wa, (t) => ({
+		case "leaf": return M(qa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function zs(e) {
+function Us(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Bs(e) {
-	if (e[e.length - 1] === void 0) throw new O("The last node in the ratchet tree must be non-blank.");
-	let t = Vs(e.length), n = e.slice();
+function Ws(e) {
+	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
+	let t = Gs(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Vs(e) {
+function Gs(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Hs(e) {
+function Ks(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Us = F(H(Li(Ls)), Hs), Ws = A(U(Ri(Rs)), Bs);
-function Gs(e) {
-	let t = e.findIndex((e, t) => e === void 0 && Ts(q(t)));
+var qs = L(U(Bi(Vs)), Ks), Js = M(W(Vi(Hs)), Ws);
+function Ys(e) {
+	let t = e.findIndex((e, t) => e === void 0 && ks(q(t)));
 	if (!(t < 0)) return q(t);
 }
-function Ks(e) {
-	let t = Gs(e);
+function Xs(e) {
+	let t = Ys(e);
 	return t === void 0 ? q(e.length + 1) : t;
 }
-function qs(e, t) {
+function Zs(e, t) {
 	let n = q(e.length + 1);
 	return [[
 		...e,
@@ -4907,10 +4949,10 @@ function qs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Js(e, t) {
-	let n = Gs(e);
-	if (n === void 0) return qs(e, t);
-	let r = Es(n), i = Ps(n, X(e.length)), a = e.slice();
+function Qs(e, t) {
+	let n = Ys(e);
+	if (n === void 0) return Zs(e, t);
+	let r = As(n), i = Rs(n, X(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4929,53 +4971,53 @@ function Js(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function Ys(e, t, n) {
-	let r = Y(n), i = Ps(r, X(e.length)), a = e.slice();
+function $s(e, t, n) {
+	let r = Y(n), i = Rs(r, X(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function Xs(e, t) {
-	let n = Y(t), r = Ps(n, X(e.length)), i = e.slice();
+function ec(e, t) {
+	let n = Y(t), r = Rs(n, X(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, Zs(i);
+	return i[n] = void 0, tc(i);
 }
-function Zs(e) {
-	return Bs(Hs(e));
+function tc(e) {
+	return Ws(Ks(e));
 }
-function Qs(e, t) {
+function nc(e, t) {
 	let n = e[t];
 	if (n === void 0) {
-		if (Ts(t)) return [];
-		let n = As(t), r = js(t), i = Qs(e, n), a = Qs(e, r);
+		if (ks(t)) return [];
+		let n = Ps(t), r = Fs(t), i = nc(e, n), a = nc(e, r);
 		return [...i, ...a];
 	}
-	return Ts(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+	return ks(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
 }
-function $s(e, t) {
-	let n = Y(e), r = Es(q(t.length)), i = Fs(n, r);
-	return Ps(n, r).filter((e, n) => Qs(t, i[n]).length !== 0);
+function rc(e, t) {
+	let n = Y(e), r = As(q(t.length)), i = zs(n, r);
+	return Rs(n, r).filter((e, n) => nc(t, i[n]).length !== 0);
 }
-function ec(e, t) {
-	let n = Y(e), r = X(t.length), i = Fs(n, r);
-	return Ps(n, r).reduce((e, n, r) => {
-		let a = Qs(t, i[r]);
+function ic(e, t) {
+	let n = Y(e), r = X(t.length), i = zs(n, r);
+	return Rs(n, r).reduce((e, n, r) => {
+		let a = nc(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function tc(e, t) {
+function ac(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = q(t);
-		Ts(e) && r(Es(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		ks(e) && r(As(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -4983,133 +5025,133 @@ function tc(e, t) {
 			}
 		});
 	}
-	return Zs(n);
+	return tc(n);
 }
-function nc(e, t, n) {
-	let r = ks(X(e.length)), i = Y(t);
+function oc(e, t, n) {
+	let r = Ns(X(e.length)), i = Y(t);
 	for (; i != r;) {
-		i = Ms(i, X(e.length));
+		i = Is(i, X(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new O("Expected parent node");
+			if (t.nodeType === "leaf") throw new A("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function rc(e, t) {
-	return nc(e, Es(t), (e, t) => e)?.[0] ?? ks(X(e.length));
+function sc(e, t) {
+	return oc(e, As(t), (e, t) => e)?.[0] ?? Ns(X(e.length));
 }
-function ic(e, t) {
+function cc(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (Ts(q(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new O("Found parent node in leaf node position");
-			return W(P(Ua)(e.leaf), P(Ua)(t));
+		if (ks(q(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
+			return G(I(Ka)(e.leaf), I(Ka)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Es(q(n));
+	return n === -1 ? void 0 : As(q(n));
 }
-function ac(e, t) {
+function lc(e, t) {
 	let n = e[Y(t)];
-	if (n === void 0 || n.nodeType === "parent") throw new E("Unable to find leafnode for leafIndex");
+	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var oc = I([
-	ys,
-	R,
-	Li(Ua)
+var uc = R([
+	Cs,
+	B,
+	Bi(Ka)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), sc = j([z, Ri(Wa)], (e, t) => ({
+]), dc = N([Di, Vi(qa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), cc = I([
-	ys,
-	Li(xs),
-	B,
-	B
+})), fc = R([
+	Cs,
+	Bi(Ts),
+	V,
+	V
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), lc = j([
-	Ri(Ss),
-	V,
-	V
+]), pc = N([
+	Vi(Es),
+	H,
+	H
 ], (e, t, n) => ({
 	nodeType: "parent",
 	parentNode: e,
 	leftHash: t,
 	rightHash: n
 }));
-N(bs, (e) => {
+F(ws, (e) => {
 	switch (e) {
-		case "leaf": return sc;
-		case "parent": return lc;
+		case "leaf": return dc;
+		case "parent": return pc;
 	}
 });
-async function uc(e, t) {
-	return dc(e, Os(e.length), t);
+async function mc(e, t) {
+	return hc(e, Ms(e.length), t);
 }
-async function dc(e, t, n) {
-	if (Ts(t)) {
+async function hc(e, t, n) {
+	if (ks(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new O("Somehow found parent node in leaf position");
-		let i = P(oc)({
+		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
+		let i = I(uc)({
 			nodeType: "leaf",
-			leafIndex: Es(t),
+			leafIndex: As(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new O("Somehow found leaf node in parent position");
-		let i = await dc(e, As(t), n), a = await dc(e, js(t), n), o = {
+		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
+		let i = await hc(e, Ps(t), n), a = await hc(e, Fs(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(P(cc)(o));
+		return await n.digest(I(fc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var fc = I([
-	B,
-	B,
-	B
+var gc = R([
+	V,
+	V,
+	V
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function pc(e, t) {
+function _c(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function mc(e, t) {
+async function vc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || pc(n, await hc(e, t));
+	return n.length === 0 || _c(n, await yc(e, t));
 }
-function hc(e, t) {
+function yc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = q(i);
-		if (!Ts(a) || r === void 0) return n;
-		let o = { ...await n }, s = ks(X(e.length));
+		if (!ks(a) || r === void 0) return n;
+		let o = { ...await n }, s = Ns(X(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await _c(e, a, t);
-			if (i === void 0) throw new O("Reached root before completing parent hash coeverage");
-			let s = gc(n);
-			if (s !== void 0 && W(r, s)) {
+			let [r, i] = await xc(e, a, t);
+			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
+			let s = bc(n);
+			if (s !== void 0 && G(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -5121,41 +5163,41 @@ function hc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function gc(e) {
+function bc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function _c(e, t, n) {
-	let r = ks(X(e.length));
+async function xc(e, t, n) {
+	let r = Ns(X(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = rc(e, t), a = e[i];
+	let i = sc(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? js(i) : As(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new O("Expected non-blank parent Node");
-	let s = await dc(tc(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? Fs(i) : Ps(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
+	let s = await hc(ac(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(P(fc)(c)), i];
+	return [await n.digest(I(gc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var vc = I([B, B], (e) => [e.kemOutput, e.ciphertext]), yc = j([V, V], (e, t) => ({
+var Sc = R([V, V], (e) => [e.kemOutput, e.ciphertext]), Cc = N([H, H], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), bc = I([B, H(vc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), xc = j([V, U(yc)], (e, t) => ({
+})), wc = R([V, U(Sc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Tc = N([H, W(Cc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Sc = I([Ua, H(bc)], (e) => [e.leafNode, e.nodes]), Cc = j([Ka, U(xc)], (e, t) => ({
+})), Ec = R([Ka, U(wc)], (e) => [e.leafNode, e.nodes]), Dc = N([Ya, W(Tc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function wc(e, t, n, r, i, a = []) {
+async function Oc(e, t, n, r, i, a = []) {
 	let o = e[Y(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new O("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ec(t, e), d = e.slice();
-	Oc(d, t);
-	let [f, p] = await Dc(u, s, t, d, i, new Set(a)), m = await Ec(u, p, i), h = await _c(m, Y(t), i.hash), g = await Ya({
+	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ic(t, e), d = e.slice();
+	Mc(d, t);
+	let [f, p] = await jc(u, s, t, d, i, new Set(a)), m = await Ac(u, p, i), h = await xc(m, Y(t), i.hash), g = await Qa({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5170,7 +5212,7 @@ async function wc(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await uc(m, i.hash), te = {
+	let ee = await mc(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -5179,17 +5221,17 @@ async function wc(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(Tc(e, m, te, i)))
+			nodes: await Promise.all(ne.map(kc(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function Tc(e, t, n, r) {
+function kc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: zs(t[i.nodeIndex]),
+		hpkePublicKey: Us(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await fs(await r.hpke.importPublicKey(zs(e[t])), "UpdatePathNode", P(ms)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await gs(await r.hpke.importPublicKey(Us(e[t])), "UpdatePathNode", I(vs)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5197,10 +5239,10 @@ function Tc(e, t, n, r) {
 		}))
 	});
 }
-async function Ec(e, t, n) {
+async function Ac(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await _c(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new O("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await xc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5211,7 +5253,7 @@ async function Ec(e, t, n) {
 	}
 	return t;
 }
-async function Dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function jc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5232,27 +5274,27 @@ async function Dc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Oc(e, t) {
-	for (let n of Ps(Y(t), X(e.length))) e[n] = void 0;
+function Mc(e, t) {
+	for (let n of Rs(Y(t), X(e.length))) e[n] = void 0;
 }
-async function kc(e, t, n, r, i = !1) {
+async function Nc(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[Y(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new O("Leaf node not defined or is parent");
-		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new E("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
+		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new E("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
 	a[Y(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = $s(t, e).reverse();
-	Oc(a, t);
+	let o = rc(t, e).reverse();
+	Mc(a, t);
 	let s = n.nodes.slice().reverse();
-	if (s.length !== o.length) throw new E("Invalid length of UpdatePath");
+	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await _c(a, t, r);
+		let n = await xc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5262,69 +5304,69 @@ async function kc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!W((await _c(a, Y(t), r))[0], n.leafNode.parentHash)) throw new E("Parent hash did not match the UpdatePath");
+	if (!G((await xc(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Ac(e, t, n) {
-	let r = ec(n, e);
-	for (let { nodeIndex: n } of r) if (Is(Y(t), n, e.length)) return n;
-	throw new E("Could not find common ancestor");
+function Pc(e, t, n) {
+	let r = ic(n, e);
+	for (let { nodeIndex: n } of r) if (Bs(Y(t), n, e.length)) return n;
+	throw new O("Could not find common ancestor");
 }
-function jc(e, t, n, r) {
-	let i = ec(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Is(Y(t), a, e.length)) return {
+function Fc(e, t, n, r) {
+	let i = ic(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Bs(Y(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
 	};
-	throw new E("Could not find common ancestor");
+	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Mc = I([H(us), Li(Sc)], (e) => [e.proposals, e.path]), Nc = j([U(ds), Ri(Cc)], (e, t) => ({
+var Ic = R([U(ms), Bi(Ec)], (e) => [e.proposals, e.path]), Lc = N([W(hs), Vi(Dc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Pc = {
+})), Rc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Fc = F(Si, (e) => Pc[e]), Ic = M(Ci, zi(Pc)), Lc = {
+}, zc = L(wi, (e) => Rc[e]), Bc = P(Ti, Hi(Rc)), Vc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Rc = (e) => F(L, (e) => Lc[e])(e), zc = M(wi, zi(Lc)), Bc = {
+}, Hc = (e) => L(z, (e) => Vc[e])(e), Uc = P(Ei, Hi(Vc)), Wc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Vc = F(Si, (e) => Bc[e]), Hc = M(Ci, zi(Bc)), Uc = (e) => {
+}, Gc = L(wi, (e) => Wc[e]), Kc = P(Ti, Hi(Wc)), qc = (e) => {
 	switch (e.senderType) {
-		case "member": return I([Vc, R], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return I([Vc, R], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return R([Gc, B], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return R([Gc, B], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Vc(e.senderType);
+		case "new_member_commit": return Gc(e.senderType);
 	}
-}, Wc = N(Hc, (e) => {
+}, Jc = F(Kc, (e) => {
 	switch (e) {
-		case "member": return A(z, (t) => ({
+		case "member": return M(Di, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return A(z, (t) => ({
+		case "external": return M(Di, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return A(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return A(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return M(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return M(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Gc(e) {
+function Yc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Kc = I([
-	R,
-	R,
+var Xc = R([
+	B,
+	B,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -5332,50 +5374,50 @@ var Kc = I([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), qc = I([
-	B,
-	Ti,
-	Fc
+]), Zc = R([
+	V,
+	Oi,
+	zc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Jc(e, t) {
+function Qc(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function Yc(e, t, n) {
-	let r = Jc(e, n), i = e.hpke.keyLength;
-	return await G(t, "key", r, i, e.kdf);
+async function $c(e, t, n) {
+	let r = Qc(e, n), i = e.hpke.keyLength;
+	return await uo(t, "key", r, i, e.kdf);
 }
-async function Xc(e, t, n) {
-	let r = Jc(e, n), i = e.hpke.nonceLength;
-	return await G(t, "nonce", r, i, e.kdf);
+async function el(e, t, n) {
+	let r = Qc(e, n), i = e.hpke.nonceLength;
+	return await uo(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var Zc = I([Fc, B], (e) => [e.contentType, e.applicationData]), Qc = I([Fc, Yo], (e) => [e.contentType, e.proposal]), $c = I([Fc, Mc], (e) => [e.contentType, e.commit]), el = (e) => {
+var tl = R([zc, V], (e) => [e.contentType, e.applicationData]), nl = R([zc, $o], (e) => [e.contentType, e.proposal]), rl = R([zc, Ic], (e) => [e.contentType, e.commit]), il = (e) => {
 	switch (e.contentType) {
-		case "application": return Zc(e);
-		case "proposal": return Qc(e);
-		case "commit": return $c(e);
+		case "application": return tl(e);
+		case "proposal": return nl(e);
+		case "commit": return rl(e);
 	}
-}, tl = A(V, (e) => ({
+}, al = M(H, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), nl = A(is, (e) => ({
+})), ol = M(cs, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), rl = A(Nc, (e) => ({
+})), sl = M(Lc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), il = N(Ic, (e) => {
+})), cl = F(Bc, (e) => {
 	switch (e) {
-		case "application": return tl;
-		case "proposal": return nl;
-		case "commit": return rl;
+		case "application": return al;
+		case "proposal": return ol;
+		case "commit": return sl;
 	}
 });
-function al(e, t, n) {
+function ll(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5384,40 +5426,40 @@ function al(e, t, n) {
 		context: n
 	};
 }
-var ol = I([
-	B,
-	Ti,
-	Uc,
-	B,
-	el
+var ul = R([
+	V,
+	Oi,
+	qc,
+	V,
+	il
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), sl = j([
-	V,
-	Ei,
-	Wc,
-	V,
-	il
+]), dl = N([
+	H,
+	ki,
+	Jc,
+	H,
+	cl
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), cl = I([
-	sa,
-	Rc,
-	ol,
+})), fl = R([
+	ua,
+	Hc,
+	ul,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return ms(e.context);
+			case "new_member_commit": return vs(e.context);
 			case "external":
-			case "new_member_proposal": return xi;
+			case "new_member_proposal": return Ci;
 		}
 	}
 ], (e) => [
@@ -5425,42 +5467,42 @@ var ol = I([
 	e.wireformat,
 	e.content,
 	e
-]), ll = (e) => {
+]), pl = (e) => {
 	switch (e.contentType) {
-		case "commit": return ul(e);
+		case "commit": return ml(e);
 		case "application":
-		case "proposal": return xi;
+		case "proposal": return Ci;
 	}
-}, ul = F(B, (e) => e.confirmationTag), dl = I([B, ll], (e) => [e.signature, e]), fl = A(V, (e) => ({
+}, ml = L(V, (e) => e.confirmationTag), hl = R([V, pl], (e) => [e.signature, e]), gl = M(H, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function pl(e) {
+function _l(e) {
 	switch (e) {
-		case "commit": return j([V, fl], (e, t) => ({
+		case "commit": return N([H, gl], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return A(V, (t) => ({
+		case "proposal": return M(H, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function ml(e, t, n, r, i, a) {
-	return aa(e, "FramedContentTBS", P(cl)(al(n, t, i)), r.signature, a);
+async function vl(e, t, n, r, i, a) {
+	return ca(e, "FramedContentTBS", I(fl)(ll(n, t, i)), r.signature, a);
 }
-function hl(e, t, n) {
-	return ia(e, "FramedContentTBS", P(cl)(t), n);
+function yl(e, t, n) {
+	return sa(e, "FramedContentTBS", I(fl)(t), n);
 }
-function gl(e, t, n) {
+function bl(e, t, n) {
 	return n.mac(e, t);
 }
-function _l(e, t, n, r) {
+function xl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function vl(e, t, n, r, i, a, o) {
+async function Sl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5474,94 +5516,94 @@ async function vl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await hl(a, s, o);
+	}, c = await yl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var yl = I([
-	Rc,
-	ol,
-	dl
+var Cl = R([
+	Hc,
+	ul,
+	hl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-N(sl, (e) => A(pl(e.contentType), (t) => ({
+F(dl, (e) => M(_l(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var bl = I([cl, dl], (e) => [e.contentTbs, e.auth]);
-function xl(e, t, n) {
-	return n.mac(e, P(bl)(t));
+var wl = R([fl, hl], (e) => [e.contentTbs, e.auth]);
+function Tl(e, t, n) {
+	return n.mac(e, I(wl)(t));
 }
-function Sl(e, t, n, r) {
-	return r.verifyMac(e, n, P(bl)(t));
+function El(e, t, n, r) {
+	return r.verifyMac(e, n, I(wl)(t));
 }
-function Cl(e, t) {
-	return Fi("MLS 1.0 Proposal Reference", P(yl)(e), t);
+function Dl(e, t) {
+	return Ri("MLS 1.0 Proposal Reference", I(Cl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var wl = I([
-	ms,
-	H(Zi),
-	B,
-	R
+var Ol = R([
+	vs,
+	U(ea),
+	V,
+	B
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Tl = j([
-	hs,
-	U(Qi),
-	V,
-	z
+]), kl = N([
+	ys,
+	W(ta),
+	H,
+	Di
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), El = I([wl, B], (e) => [e, e.signature]), Dl = j([Tl, V], (e, t) => ({
+})), Al = R([Ol, V], (e) => [e, e.signature]), jl = N([kl, H], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Ol(e) {
+function Ml(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Ws(t.extensionData, 0);
-		if (e === void 0) throw new D("Could not decode RatchetTree");
+		let e = Js(t.extensionData, 0);
+		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function kl(e, t, n) {
-	let r = await ia(t, "GroupInfoTBS", P(wl)(e), n);
+async function Nl(e, t, n) {
+	let r = await sa(t, "GroupInfoTBS", I(Ol)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Al(e, t, n) {
-	return aa(t, "GroupInfoTBS", P(wl)(e), e.signature, n);
+function Pl(e, t, n) {
+	return ca(t, "GroupInfoTBS", I(Ol)(e), e.signature, n);
 }
-async function jl(e, t, n, r) {
-	let i = await K(await gs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Fl(e, t, n, r) {
+	let i = await K(await bs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Ml(e, t, n) {
+async function Il(e, t, n) {
 	return K(await n.extract(e, t), "welcome", n);
 }
-async function Nl(e, t, n, r, i) {
-	return G(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Ll(e, t, n, r, i) {
+	return uo(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Pl(e, t, n, r) {
-	let i = await gs(n, e, r, t), a = await K(i, "encryption", r);
-	return [await Fl(i, r), a];
+async function Rl(e, t, n, r) {
+	let i = await bs(n, e, r, t), a = await K(i, "encryption", r);
+	return [await zl(i, r), a];
 }
-async function Fl(e, t) {
+async function zl(e, t) {
 	return {
 		initSecret: await K(e, "init", t),
 		senderDataSecret: await K(e, "sender data", t),
@@ -5573,8 +5615,8 @@ async function Fl(e, t) {
 		epochAuthenticator: await K(e, "authentication", t)
 	};
 }
-async function Il(e, t, n, r, i) {
-	let a = await _s(n, e, t, i), o = await Ml(a, r, i), [s, c] = await Pl(a, r, n, i);
+async function Bl(e, t, n, r, i) {
+	let a = await xs(n, e, t, i), o = await Il(a, r, i), [s, c] = await Rl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5583,27 +5625,27 @@ async function Il(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ll = I([
+var Vl = R([
+	V,
 	B,
-	R,
-	ji(R, B)
+	Pi(B, V)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Rl = j([
-	V,
-	z,
-	Mi(z, V)
+]), Hl = N([
+	H,
+	Di,
+	Fi(Di, H)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), zl = I([Ll, Ll], (e) => [e.handshake, e.application]), Bl = j([Rl, Rl], (e, t) => ({
+})), Ul = R([Vl, Vl], (e) => [e.handshake, e.application]), Wl = N([Hl, Hl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Vl = H(zl), Hl = U(Bl);
-function Ul(e) {
+})), Gl = U(Ul), Kl = W(Wl);
+function ql(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5612,54 +5654,54 @@ function Ul(e) {
 	}
 	return t;
 }
-function Wl(e, t, n) {
-	let r = Array(Ds(e)), i = ks(e);
-	return r[i] = t, Kl(r, i, n);
+function Jl(e, t, n) {
+	let r = Array(js(e)), i = Ns(e);
+	return r[i] = t, Xl(r, i, n);
 }
-async function Gl(e, t, n) {
-	let r = await Wl(e, t, n);
+async function Yl(e, t, n) {
+	let r = await Jl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await tu(e, "application", n);
+		let t = await au(e, "application", n);
 		return {
-			handshake: await tu(e, "handshake", n),
+			handshake: await au(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Kl(e, t, n) {
-	if (Ts(t)) return e;
-	let r = As(t), i = js(t), a = e[t];
-	if (a === void 0) throw new O("Bad node index for secret tree");
-	let o = await G(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await G(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Kl(await Kl(e, r, n), i, n);
+async function Xl(e, t, n) {
+	if (ks(t)) return e;
+	let r = Ps(t), i = Fs(t), a = e[t];
+	if (a === void 0) throw new A("Bad node index for secret tree");
+	let o = await uo(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await uo(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, Xl(await Xl(e, r, n), i, n);
 }
-async function ql(e, t, n) {
-	return await so(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+async function Zl(e, t, n) {
+	return await fo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function Jl(e, t, n) {
-	return await so(e, "key", t, n.hpke.keyLength, n.kdf);
+async function Ql(e, t, n) {
+	return await fo(e, "key", t, n.hpke.keyLength, n.kdf);
 }
-async function Yl(e, t, n, r) {
-	let i = await ql(e, t, r);
+async function $l(e, t, n, r) {
+	let i = await Zl(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
-	else throw new E("Reuse guard or nonce incorrect length");
+	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function Xl(e, t, n, r) {
+async function eu(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new O("Bad node index for secret tree");
-	return Zl(i, t, eu(i, n), r.rng.randomBytes(4), e, n, [], r);
+	if (i === void 0) throw new A("Bad node index for secret tree");
+	return tu(i, t, iu(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function Zl(e, t, n, r, i, a, o, s) {
-	let c = await so(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function tu(e, t, n, r, i, a, o, s) {
+	let c = await fo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await Ql(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await nu(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function Ql(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await $l(n, r, i, c), f = o === "application" ? {
+async function nu(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await ru(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5679,126 +5721,126 @@ async function Ql(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function $l(e, t, n, r) {
-	let i = await Jl(e, t, r);
+async function ru(e, t, n, r) {
+	let i = await Ql(e, t, r);
 	return {
-		nonce: await Yl(e, t, n, r),
+		nonce: await $l(e, t, n, r),
 		key: i
 	};
 }
-function eu(e, t) {
+function iu(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function tu(e, t, n) {
+async function au(e, t, n) {
 	return {
-		secret: await G(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await uo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var nu = I([
-	Rc,
-	ol,
-	B
+var ou = R([
+	Hc,
+	ul,
+	V
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function ru(e, t, n) {
-	let [r, i] = nu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function su(e, t, n) {
+	let [r, i] = ou(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function iu(e, t, n) {
-	let [r, i] = B(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function cu(e, t, n) {
+	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var au = I([
-	B,
-	Li(B),
-	H(bo)
+var lu = R([
+	V,
+	Bi(V),
+	U(wo)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), ou = j([
-	V,
-	Ri(V),
-	U(xo)
+]), uu = N([
+	H,
+	Vi(H),
+	W(To)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), su = I([B, vc], (e) => [e.newMember, e.encryptedGroupSecrets]), cu = j([V, yc], (e, t) => ({
+})), du = R([V, Sc], (e) => [e.newMember, e.encryptedGroupSecrets]), fu = N([H, Cc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), lu = I([
-	Wi,
-	H(su),
-	B
+})), pu = R([
+	qi,
+	U(du),
+	V
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), uu = j([
-	Gi,
-	U(cu),
-	V
+]), mu = N([
+	Ji,
+	W(fu),
+	H
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function du(e, t) {
-	return G(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
+function hu(e, t) {
+	return uo(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-function fu(e, t) {
-	return G(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+function gu(e, t) {
+	return uo(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function pu(e, t, n) {
-	let r = await fu(t, n), i = await du(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, P(El)(e));
+async function _u(e, t, n) {
+	let r = await gu(t, n), i = await hu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, I(Al)(e));
 }
-async function mu(e, t, n, r) {
-	let i = await Ml(t, n, r.kdf), a = await fu(i, r), o = await du(i, r);
-	return Dl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function vu(e, t, n, r) {
+	let i = await Il(t, n, r.kdf), a = await gu(i, r), o = await hu(i, r);
+	return jl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-function hu(e, t, n, r) {
-	return fs(e, "Welcome", t, P(au)(n), r);
+function yu(e, t, n, r) {
+	return gs(e, "Welcome", t, I(lu)(n), r);
 }
-async function gu(e, t, n, r) {
-	let i = n.secrets.find((e) => W(e.newMember, t));
-	if (i === void 0) throw new E("No matching secret found");
-	return ou(await ps(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+async function bu(e, t, n, r) {
+	let i = n.secrets.find((e) => G(e.newMember, t));
+	if (i === void 0) throw new O("No matching secret found");
+	return uu(await _s(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function _u(e) {
+function xu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function vu(e, t, n, r) {
-	let i = ks(X(e.length)), a = (await yu(e, t, n, r))[i];
-	if (a === void 0) throw new O("Could not find secret for root");
+async function Su(e, t, n, r) {
+	let i = Ns(X(e.length)), a = (await Cu(e, t, n, r))[i];
+	if (a === void 0) throw new A("Could not find secret for root");
 	return K(a, "path", r);
 }
-async function yu(e, t, n, r) {
-	let i = ks(X(e.length)), a = t, o = { [t]: n };
+async function Cu(e, t, n, r) {
+	let i = Ns(X(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = rc(e, a);
+		let t = sc(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
 	}
 	return o;
 }
-ji(R, B), Mi(z, V);
-function bu(e, t) {
+Pi(B, V), Fi(Di, H);
+function wu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5807,7 +5849,7 @@ function bu(e, t) {
 		}
 	};
 }
-function xu(e, t) {
+function Tu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5816,7 +5858,7 @@ function xu(e, t) {
 		}
 	};
 }
-async function Su(e, t, n) {
+async function Eu(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5827,13 +5869,13 @@ async function Su(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Cu = I([Yo, Li(R)], (e) => [e.proposal, e.senderLeafIndex]), wu = j([is, Ri(z)], (e, t) => ({
+var Du = R([$o, Bi(B)], (e) => [e.proposal, e.senderLeafIndex]), Ou = N([cs, Vi(Di)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-ki(Cu), Ai(wu);
-function Tu(e, t, n, r) {
-	let i = Bn(e);
+Mi(Du), Ni(Ou);
+function ku(e, t, n, r) {
+	let i = Rn(e);
 	return {
 		...t,
 		[i]: {
@@ -5843,90 +5885,90 @@ function Tu(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Eu = { findPsk(e) {} };
-async function Du(e, t, n, r) {
+var Au = { findPsk(e) {} };
+async function ju(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
-		if (c === void 0) throw new E("Could not find pskId referenced in proposal");
-		return [await Co(o, i, c, a, e.length, n), [...s, i]];
+		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
+		return [await Do(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Ou(e, t, n) {
+function Mu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var ku = j([
-	U(wi),
-	U(wi),
-	U(da)
+var Nu = N([
+	W(Ei),
+	W(Ei),
+	W(ma)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Au = { async validateCredential(e, t) {
+})), Pu = { async validateCredential(e, t) {
 	return !0;
-} }, ju = {
+} }, Fu = {
 	compareKeyPackages(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Mu = {
+}, Iu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Nu = {
+}, Lu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Pu = {
+}, Ru = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Fu(e, t) {
+function zu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Iu = {
-	keyRetentionConfig: Mu,
-	lifetimeConfig: Nu,
-	keyPackageEqualityConfig: ju,
-	paddingConfig: Pu,
-	authService: Au
-}, Lu = j([V, ba], (e, t) => ({
+var Bu = {
+	keyRetentionConfig: Iu,
+	lifetimeConfig: Lu,
+	keyPackageEqualityConfig: Fu,
+	paddingConfig: Ru,
+	authService: Pu
+}, Vu = N([H, Ca], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-N(A(V, (e) => new TextDecoder().decode(e)), (e) => {
+F(M(H, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return vi({ kind: "active" });
-		case "suspendedPendingReinit": return A(Io, (e) => ({
+		case "active": return bi({ kind: "active" });
+		case "suspendedPendingReinit": return M(Bo, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return vi({ kind: "removedFromGroup" });
-		default: return yi();
+		case "removedFromGroup": return bi({ kind: "removedFromGroup" });
+		default: return xi();
 	}
 });
-var Ru = I([
-	B,
-	Vl,
-	Us,
-	B,
-	ms
+var Hu = R([
+	V,
+	Gl,
+	qs,
+	V,
+	vs
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), zu = j([
-	V,
-	Hl,
-	Ws,
-	V,
-	hs
+]), Uu = N([
+	H,
+	Kl,
+	Js,
+	H,
+	ys
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5934,12 +5976,12 @@ var Ru = I([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ni(Ru), Pi(zu), Ni(Ru);
-function Bu(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Yn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new Yn("Cannot send messages after being removed from group");
+Ii(Hu), Li(Uu), Ii(Hu);
+function Wu(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new qn("Cannot send messages after being removed from group");
 }
-var Vu = {
+var Gu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5948,149 +5990,149 @@ var Vu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Hu(e) {
+function Ku(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Uu(e, t, n, r, i, a) {
-	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new E("Commit cannot contain an update proposal sent by committer");
-	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new E("Commit cannot contain a remove proposal removing committer");
-	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new E("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
-	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new E("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Es(q(i)))))) return new E("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => ta(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new E("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => W(P(bo)(t.proposal.psk.preSharedKeyId), P(bo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new E("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
-	if (e.group_context_extensions.length > 1) return new E("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Hu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+async function qu(e, t, n, r, i, a) {
+	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
+	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
+	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
+	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== As(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => ia(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => G(I(wo)(t.proposal.psk.preSharedKeyId), I(wo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
+	let o = Ku(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = ku(s.extensionData, 0);
-		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Gu(t[0], e.leaf.capabilities))) return new E("Not all members support required capabilities");
-		if (!e.add.every((e) => Gu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new E("Commit contains add proposals of member without required capabilities");
+		let t = Nu(s.extensionData, 0);
+		if (t === void 0) return new k("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Yu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Yu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Wu(o, i);
+	return await Ju(o, i);
 }
-async function Wu(e, t) {
+async function Ju(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Lu(e.extensionData, 0);
-		if (n === void 0) return new D("Could not decode external_senders");
-		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new E("Could not validate external credential");
+		let n = Vu(e.extensionData, 0);
+		if (n === void 0) return new k("Could not decode external_senders");
+		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Gu(e, t) {
+function Yu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Ku(e, t, n, r, i, a) {
+async function Xu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = q(i);
 		if (l?.nodeType === "leaf") {
-			if (!Ts(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let e = Bn(l.leaf.hpkePublicKey);
-			if (o.has(e)) return new E("hpke keys not unique");
+			if (!ks(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let e = Rn(l.leaf.hpkePublicKey);
+			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
-			let i = Bn(l.leaf.signaturePublicKey);
-			if (s.has(i)) return new E("signature keys not unique");
+			let i = Rn(l.leaf.signaturePublicKey);
+			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await Xu(l.leaf, t, !1, n, r, a.signature) : await qu(l.leaf, Es(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await ed(l.leaf, t, !1, n, r, a.signature) : await Zu(l.leaf, As(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (Ts(u)) return new E("Received Ratchet Tree is not structurally sound");
-			let t = Bn(l.parent.hpkePublicKey);
-			if (o.has(t)) return new E("hpke keys not unique");
+			if (ks(u)) return new O("Received Ratchet Tree is not structurally sound");
+			let t = Rn(l.parent.hpkePublicKey);
+			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Ps(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new E("Unmerged leaf did not represent a non-blank descendant leaf node");
+				let n = J(t), r = Rs(Y(n), X(e.length));
+				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(q(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new O("Expected parent node");
-						if (!r.parent.unmergedLeaves.includes(t)) return new E("non-blank intermediate node must list leaf node in its unmerged_leaves");
+						if (r.nodeType !== "parent") return new A("Expected parent node");
+						if (!r.parent.unmergedLeaves.includes(t)) return new O("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
 			}
 		}
 	}
 	for (let t of e) if (t?.nodeType === "leaf") {
-		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new E("LeafNode has credential that is not supported by member of the group");
+		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await mc(e, a.hash)) return new Xn("Unable to verify parent hash");
-	if (!W(i, await uc(e, a.hash))) return new E("Unable to verify tree hash");
+	if (!await vc(e, a.hash)) return new Jn("Unable to verify parent hash");
+	if (!G(i, await mc(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function qu(e, t, n, r, i) {
-	if (!await Za(e, n.groupId, t, i)) return new Xn("Could not verify leaf node signature");
-	let a = await Yu(e, n, r);
+async function Zu(e, t, n, r, i) {
+	if (!await eo(e, n.groupId, t, i)) return new Jn("Could not verify leaf node signature");
+	let a = await $u(e, n, r);
 	if (a !== void 0) return a;
 }
-function Ju(e) {
+function Qu(e) {
 	if (e !== void 0) throw e;
 }
-async function Yu(e, t, n) {
-	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new E("Could not validate credential");
+async function $u(e, t, n) {
+	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = ku(r.extensionData, 0);
-		if (t === void 0) return new D("Could not decode required_capabilities");
-		if (!Gu(t[0], e.capabilities)) return new E("LeafNode does not support required capabilities");
+		let t = Nu(r.extensionData, 0);
+		if (t === void 0) return new k("Could not decode required_capabilities");
+		if (!Yu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!ta(e.extensions, e.capabilities)) return new E("LeafNode contains extension not listed in capabilities");
+	if (!ia(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function Xu(e, t, n, r, i, a) {
-	if (!await Qa(e, a)) return new Xn("Could not verify leaf node signature");
+async function ed(e, t, n, r, i, a) {
+	if (!await to(e, a)) return new Jn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
-		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new E("Current time not within Lifetime");
+		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await Yu(e, t, i);
+	let o = await $u(e, t, i);
 	if (o !== void 0) return o;
 }
-async function Zu(e, t, n) {
+async function td(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
-		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new E("LeafNode has credential that is not supported by member of the group");
-		let e = Bn(o.leaf.hpkePublicKey);
-		if (r.has(e)) return new E("hpke keys not unique");
+		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
+		let e = Rn(o.leaf.hpkePublicKey);
+		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
-		let s = Bn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Es(q(a))) return new E("signature keys not unique");
+		let s = Rn(o.leaf.signaturePublicKey);
+		if (i.has(s) && n !== As(q(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
-		let e = Bn(o.parent.hpkePublicKey);
-		if (r.has(e)) return new E("hpke keys not unique");
+		let e = Rn(o.parent.hpkePublicKey);
+		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 	}
 }
-async function Qu(e, t, n, r, i, a, o) {
-	if (e.cipherSuite !== t.cipherSuite) return new E("Invalid CipherSuite");
-	if (e.version !== t.version) return new E("Invalid mls version");
-	let s = await Zu(n, e.leafNode);
+async function nd(e, t, n, r, i, a, o) {
+	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
+	if (e.version !== t.version) return new O("Invalid mls version");
+	let s = await td(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await Xu(e.leafNode, t, r, i, a, o);
+	let c = await ed(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await io(e, o)) return new Xn("Invalid keypackage signature");
-	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new E("Cannot have identicial init and encryption keys");
+	if (!await so(e, o)) return new Jn("Invalid keypackage signature");
+	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function $u(e, t, n) {
-	if (e.length !== 1) return new E("Reinit proposal needs to be commited by itself");
-	if (oa[t.version] < oa[n.version]) return new E("A ReInit proposal cannot use a version less than the version for the current group");
+function rd(e, t, n) {
+	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
+	if (la[t.version] < la[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function ed(e) {
-	if (e.external_init.length > 1) return new E("Cannot contain more than one external_init proposal");
-	if (e.remove.length > 1) return new E("Cannot contain more than one remove proposal");
-	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new E("Invalid proposals");
+function id(e) {
+	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
+	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
+	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function td(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new E("Tried to remove empty leaf node");
+function ad(e, t) {
+	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function nd(e, t, n, r, i, a) {
+async function od(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
 			senderLeafIndex: n
 		}];
-		let i = e.unappliedProposals[Bn(r.reference)];
-		if (i === void 0) throw new E("Could not find proposal with supplied reference");
+		let i = e.unappliedProposals[Rn(r.reference)];
+		if (i === void 0) throw new O("Could not find proposal with supplied reference");
 		return [...t, i];
 	}, []), s = o.reduce((e, t) => {
 		if (typeof t.proposal.proposalType == "number") return e;
@@ -6099,10 +6141,10 @@ async function nd(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Vu), c = new Uint8Array(a.kdf.size);
+	}, Gu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Ju(ed(s));
-		let t = s.remove.reduce((e, { proposal: t }) => Xs(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		Qu(id(s));
+		let t = s.remove.reduce((e, { proposal: t }) => ec(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await ju(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6110,8 +6152,8 @@ async function nd(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await cd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: Es(Ks(t))
+				externalInitSecret: await fd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: As(Xs(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6120,7 +6162,7 @@ async function nd(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Ju($u(o, t, e.groupContext)), {
+			return Qu(rd(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6133,8 +6175,8 @@ async function nd(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Ju(await Uu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Hu(s.group_context_extensions), [l, u] = await ld(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Du(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		Qu(await qu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Ku(s.group_context_extensions), [l, u] = await pd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await ju(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6150,14 +6192,14 @@ async function nd(e, t, n, r, i, a) {
 		};
 	}
 }
-function rd(e, t) {
+function sd(e, t) {
 	return { findPsk(n) {
-		if (n.psktype === "external") return t[Bn(n.pskId)];
-		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (n.psktype === "external") return t[Rn(n.pskId)];
+		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function id(e, t, n, r, i, a, o) {
-	let s = await ru(await iu(e.confirmedTranscriptHash, a, o), {
+async function cd(e, t, n, r, i, a, o) {
+	let s = await su(await cu(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6169,47 +6211,47 @@ async function id(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function ad(e, t, n, r, i, a, o, s = Iu) {
-	return (await od(e, t, n, r, i, a, o, s))[0];
+async function ld(e, t, n, r, i, a, o, s = Bu) {
+	return (await ud(e, t, n, r, i, a, o, s))[0];
 }
-async function od(e, t, n, r, i, a, o, s = Iu) {
-	let c = await ao(t, i.hash), l = await gu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new D("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Du(l.psks, r, i, u), p = await mu(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new D("Could not decode group info");
+async function ud(e, t, n, r, i, a, o, s = Bu) {
+	let c = await co(t, i.hash), l = await bu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new k("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await ju(l.psks, r, i, u), p = await vu(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new k("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
-		if (o === void 0) throw new E("No prior state passed for resumption");
-		if (m.pskEpoch !== o.groupContext.epoch) throw new E("Epoch mismatch");
-		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new E("old groupId mismatch");
-		if (p.groupContext.epoch !== 1n) throw new E("Resumption must be started at epoch 1");
+		if (o === void 0) throw new O("No prior state passed for resumption");
+		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
+		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
+		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
-			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new E("Found reinit psk but no old suspended clientState");
-			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new E("new groupId mismatch");
-			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new E("Version mismatch");
-			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new E("Ciphersuite mismatch");
-			if (!ea(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new E("Extensions mismatch");
+			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
+			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
+			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
+			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
+			if (!ra(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!ta(p.groupContext.extensions, t.leafNode.capabilities)) throw new Yn("client does not support every extension in the GroupContext");
-	let h = Ol(p) ?? a;
-	if (h === void 0) throw new Yn("No RatchetTree passed and no ratchet_tree extension");
+	if (!ia(p.groupContext.extensions, t.leafNode.capabilities)) throw new qn("client does not support every extension in the GroupContext");
+	let h = Ml(p) ?? a;
+	if (h === void 0) throw new qn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[Y(J(p.signer))];
-	if (g === void 0) throw new E("Could not find signer leafNode");
-	if (g.nodeType === "parent") throw new E("Expected non blank leaf node");
-	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new E("Could not validate credential");
-	if (!await Al(p, g.leaf.signaturePublicKey, i.signature)) throw new Xn("Could not verify groupInfo signature");
-	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new E("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Ju(await Ku(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = ic(h, t.leafNode);
-	if (ee === void 0) throw new E("Could not find own leaf when processing welcome");
+	if (g === void 0) throw new O("Could not find signer leafNode");
+	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
+	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
+	if (!await Pl(p, g.leaf.signaturePublicKey, i.signature)) throw new Jn("Could not verify groupInfo signature");
+	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
+	Qu(await Xu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = cc(h, t.leafNode);
+	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [Y(ee)]: n.hpkePrivateKey }
-	}, ne = Ac(h, ee, J(p.signer)), re = l.pathSecret === void 0 ? te : bu(await Su(await yu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Pl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await jl(p, l.joinerSecret, d, i)) throw new Xn("Could not verify confirmation tag");
-	let oe = await Gl(X(h.length), ae, i.kdf);
-	return Un(ae), Un(l.joinerSecret), [{
+	}, ne = Pc(h, ee, J(p.signer)), re = l.pathSecret === void 0 ? te : wu(await Eu(await Cu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Rl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Fl(p, l.joinerSecret, d, i)) throw new Jn("Could not verify confirmation tag");
+	let oe = await Yl(X(h.length), ae, i.kdf);
+	return Vn(ae), Vn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
 		privatePath: re,
@@ -6223,7 +6265,7 @@ async function od(e, t, n, r, i, a, o, s = Iu) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function sd(e, t, n, r, i, a = Iu) {
+async function dd(e, t, n, r, i, a = Bu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6234,14 +6276,14 @@ async function sd(e, t, n, r, i, a = Iu) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await uc(o, i.hash),
+		treeHash: await mc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Ju(await Wu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Fl(u, i.kdf), f = await gl(d.confirmationKey, c, i.hash), p = await Gl(1, await K(u, "encryption", i.kdf), i.kdf);
-	return Un(u), {
+	Qu(await Ju(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await zl(u, i.kdf), f = await bl(d.confirmationKey, c, i.hash), p = await Yl(1, await K(u, "encryption", i.kdf), i.kdf);
+	return Vn(u), {
 		ratchetTree: o,
 		keySchedule: d,
 		secretTree: p,
@@ -6255,53 +6297,53 @@ async function sd(e, t, n, r, i, a = Iu) {
 		clientConfig: a
 	};
 }
-async function cd(e, t, n) {
+async function fd(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function ld(e, t, n, r, i, a, o) {
+async function pd(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new O("No sender index found for update proposal");
-		return Ju(await qu(a.update.leafNode, r, n, i, o)), Ju(await Zu(e, a.update.leafNode, r)), Ys(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Ju(td(n.remove, e)), Xs(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Ju(await Qu(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Js(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Es(d), s.add.keyPackage]]];
+		if (r === void 0) throw new A("No sender index found for update proposal");
+		return Qu(await Zu(a.update.leafNode, r, n, i, o)), Qu(await td(e, a.update.leafNode, r)), $s(await t, a.update.leafNode, J(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Qu(ad(n.remove, e)), ec(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		Qu(await nd(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = Qs(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [As(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function ud(e, t, n, r) {
-	let i = await Cl(t, r);
+async function md(e, t, n, r) {
+	let i = await Dl(t, r);
 	return {
 		...e,
-		unappliedProposals: Tu(i, e.unappliedProposals, n, Gc(t.content.sender))
+		unappliedProposals: ku(i, e.unappliedProposals, n, Yc(t.content.sender))
 	};
 }
-function dd(e) {
-	let t = Ou(e.historicalReceiverData, e.groupContext.epoch, {
+function hd(e) {
+	let t = Mu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? fd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? gd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function fd(e, t) {
+function gd(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Ul(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...ql(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var pd = I([
-	B,
-	Ti,
-	Fc,
-	B,
-	B,
-	B
+var _d = R([
+	V,
+	Oi,
+	zc,
+	V,
+	V,
+	V
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -6309,13 +6351,13 @@ var pd = I([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), md = j([
-	V,
-	Ei,
-	Ic,
-	V,
-	V,
-	V
+]), vd = N([
+	H,
+	ki,
+	Bc,
+	H,
+	H,
+	H
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -6323,50 +6365,50 @@ var pd = I([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), hd = I([
-	B,
-	Ti,
-	Fc,
-	B
+})), yd = R([
+	V,
+	Oi,
+	zc,
+	V
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType,
 	e.authenticatedData
 ]);
-function gd(e) {
+function bd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return yd(I([B, dl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return yd(I([Yo, dl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return yd(I([Mc, dl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return Cd(R([V, hl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return Cd(R([$o, hl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return Cd(R([Ic, hl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function _d(e) {
-	return P(gd(e));
+function xd(e) {
+	return I(bd(e));
 }
-async function vd(e, t, n, r, i) {
-	let a = await Yc(i, e, r), o = await Xc(i, e, r);
-	return await i.hpke.encryptAead(a, o, P(qc)(n), P(Kc)(t));
+async function Sd(e, t, n, r, i) {
+	let a = await $c(i, e, r), o = await el(i, e, r);
+	return await i.hpke.encryptAead(a, o, I(Zc)(n), I(Xc)(t));
 }
-function yd(e, t) {
+function Cd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Fu(r, t), (e, t) => {
+		return [r + zu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function bd(e, t, n, r, i, a, o, s) {
-	if (r[Y(J(a))] === void 0) throw new O("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await Xl(r, Y(J(a)), i.contentType, s), m = {
+async function wd(e, t, n, r, i, a, o, s) {
+	if (r[Y(J(a))] === void 0) throw new A("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await eu(r, Y(J(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, P(hd)(m), _d(o)(i)), g = await vd(e, {
+	}, h = await s.hpke.encryptAead(f, d, I(yd)(m), xd(o)(i)), g = await Sd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6389,70 +6431,70 @@ async function bd(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var xd = (e) => {
+var Td = (e) => {
 	switch (e.senderType) {
-		case "member": return B(e.membershipTag);
+		case "member": return V(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return xi;
+		case "new_member_commit": return Ci;
 	}
 };
-function Sd(e) {
+function Ed(e) {
 	switch (e) {
-		case "member": return A(V, (t) => ({
+		case "member": return M(H, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return vi({ senderType: e });
+		case "new_member_commit": return bi({ senderType: e });
 	}
 }
-var Cd = I([
-	ol,
-	dl,
-	xd
+var Dd = R([
+	ul,
+	hl,
+	Td
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), wd = N(sl, (e) => j([pl(e.contentType), Sd(e.sender.senderType)], (t, n) => ({
+]), Od = F(dl, (e) => N([_l(e.contentType), Ed(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function Td(e, t, n) {
+function kd(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return ac(e, J(n.sender.leafIndex));
+		case "member": return lc(e, J(n.sender.leafIndex));
 		case "external": {
-			let e = Ed(t.extensions, n.sender.senderIndex);
-			if (e === void 0) throw new E("Received external but no external_sender extension");
+			let e = Ad(t.extensions, n.sender.senderIndex);
+			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
 		case "new_member_proposal":
-			if (n.contentType !== "proposal") throw new E("Received new_member_proposal but contentType is not proposal");
-			if (n.proposal.proposalType !== "add") throw new E("Received new_member_proposal but proposalType was not add");
+			if (n.contentType !== "proposal") throw new O("Received new_member_proposal but contentType is not proposal");
+			if (n.proposal.proposalType !== "add") throw new O("Received new_member_proposal but proposalType was not add");
 			return n.proposal.add.keyPackage.leafNode.signaturePublicKey;
 		case "new_member_commit":
-			if (n.contentType !== "commit") throw new E("Received new_member_commit but contentType is not commit");
-			if (n.commit.path === void 0) throw new E("Commit contains no update path");
+			if (n.contentType !== "commit") throw new O("Received new_member_commit but contentType is not commit");
+			if (n.commit.path === void 0) throw new O("Commit contains no update path");
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Ed(e, t) {
+function Ad(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Lu(n.extensionData, 0);
-		if (e === void 0) throw new D("Could not decode ExternalSender");
+		let e = Vu(n.extensionData, 0);
+		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function Dd(e, t, n, r) {
-	if (n.content.contentType === "application") throw new Yn("Can't make an application message public");
+async function jd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new qn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await xl(e, {
-			contentTbs: al(n.content, "mls_public_message", t),
+		let i = await Tl(e, {
+			contentTbs: ll(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6468,13 +6510,13 @@ async function Dd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Od(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new Yn("Can't make an application message public");
-	if (r.senderType === "member" && !await Sl(e, {
-		contentTbs: al(r.content, "mls_public_message", t),
+async function Md(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new qn("Can't make an application message public");
+	if (r.senderType === "member" && !await El(e, {
+		contentTbs: ll(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Xn("Could not verify membership");
-	if (!await ml(a === void 0 ? Td(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Xn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Jn("Could not verify membership");
+	if (!await vl(a === void 0 ? kd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6482,12 +6524,12 @@ async function Od(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function kd(e, t) {
-	let { state: n, pskIndex: r = rd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Bu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Ad(n, o), f = await nd(n, d, J(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new Yn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await wc(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function Nd(e, t) {
+	let { state: n, pskIndex: r = sd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Wu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Pd(n, o), f = await od(n, d, J(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new qn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Oc(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6495,23 +6537,23 @@ async function kd(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = bu(te === void 0 ? n.privatePath : xu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Su(_u(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await vu(h, q(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await vl(n.groupContext, u, {
+	}, ie = wu(te === void 0 ? n.privatePath : Tu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Eu(xu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Su(h, q(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await Sl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await id(re, u, ce, se, await uc(h, i.hash), n.confirmationTag, i.hash), ue = await Il(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await gl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Fd(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await cd(re, u, ce, se, await mc(h, i.hash), n.confirmationTag, i.hash), ue = await Bl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await bl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await zd(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), he = await jd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), he = await Fd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = dd(n), ye = {
+	}, [_e, ve] = hd(n), ye = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Gl(X(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Yl(X(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -6521,7 +6563,7 @@ async function kd(e, t) {
 		groupActiveState: ge,
 		clientConfig: n.clientConfig
 	};
-	return Un(oe), Un(ue.encryptionSecret), Un(ue.joinerSecret), {
+	return Vn(oe), Vn(ue.encryptionSecret), Vn(ue.joinerSecret), {
 		newState: ye,
 		welcome: he,
 		commit: fe,
@@ -6532,54 +6574,54 @@ async function kd(e, t) {
 		]
 	};
 }
-function Ad(e, t) {
+function Pd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
-		reference: Vn(e)
+		reference: zn(e)
 	})), r = t.map((e) => ({
 		proposalOrRefType: "proposal",
 		proposal: e
 	}));
 	return [...n, ...r];
 }
-async function jd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await pu(e ? await Pd(t, n, r, i, l, a) : await Nd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Md(i, e, r, c, a, t, u, o, s))) : [];
+async function Fd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await _u(e ? await Rd(t, n, r, i, l, a) : await Ld(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Id(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Md(e, t, n, r, i, a, o, s, c) {
-	let l = Ac(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await hu(await i.hpke.importPublicKey(a.initKey), o, {
+async function Id(e, t, n, r, i, a, o, s, c) {
+	let l = Pc(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await yu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await ao(a, i.hash),
+		newMember: await co(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Nd(e, t, n, r, i) {
-	return kl({
+async function Ld(e, t, n, r, i) {
+	return Nl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Pd(e, t, n, r, i, a) {
-	let o = P(Us)(r);
-	return await Nd(e, t, n, [...i, {
+async function Rd(e, t, n, r, i, a) {
+	let o = I(qs)(r);
+	return await Ld(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Fd(e, t, n, r, i, a) {
+async function zd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6589,13 +6631,13 @@ async function Fd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await Dd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await jd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await bd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await wd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6610,67 +6652,67 @@ async function Fd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Id(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = jc(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Ld(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Bd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Fc(e, J(t.leafIndex), n, i);
+	for (let [e, n] of Vd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await ps(i, "UpdatePathNode", P(ms)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await _s(i, "UpdatePathNode", I(vs)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new O("No overlap between provided private keys and update path");
+	throw new A("No overlap between provided private keys and update path");
 }
-function Ld(e, t) {
+function Vd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Rd = I([Rc, Cd], (e) => [e.wireformat, e.publicMessage]), zd = I([Rc, lu], (e) => [e.wireformat, e.welcome]), Bd = I([Rc, pd], (e) => [e.wireformat, e.privateMessage]), Vd = I([Rc, El], (e) => [e.wireformat, e.groupInfo]), Hd = I([Rc, to], (e) => [e.wireformat, e.keyPackage]), Ud = (e) => {
+var Hd = R([Hc, Dd], (e) => [e.wireformat, e.publicMessage]), Ud = R([Hc, pu], (e) => [e.wireformat, e.welcome]), Wd = R([Hc, _d], (e) => [e.wireformat, e.privateMessage]), Gd = R([Hc, Al], (e) => [e.wireformat, e.groupInfo]), Kd = R([Hc, io], (e) => [e.wireformat, e.keyPackage]), qd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Rd(e);
-		case "mls_welcome": return zd(e);
-		case "mls_private_message": return Bd(e);
-		case "mls_group_info": return Vd(e);
-		case "mls_key_package": return Hd(e);
+		case "mls_public_message": return Hd(e);
+		case "mls_welcome": return Ud(e);
+		case "mls_private_message": return Wd(e);
+		case "mls_group_info": return Gd(e);
+		case "mls_key_package": return Kd(e);
 	}
-}, Wd = N(zc, (e) => {
+}, Jd = F(Uc, (e) => {
 	switch (e) {
-		case "mls_public_message": return A(wd, (t) => ({
+		case "mls_public_message": return M(Od, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return A(uu, (t) => ({
+		case "mls_welcome": return M(mu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return A(md, (t) => ({
+		case "mls_private_message": return M(vd, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return A(Dl, (t) => ({
+		case "mls_group_info": return M(jl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return A(no, (t) => ({
+		case "mls_key_package": return M(ao, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Gd = P(I([sa, Ud], (e) => [e.version, e])), Kd = j([ca, Wd], (e, t) => ({
+}), Yd = I(R([ua, qd], (e) => [e.version, e])), Xd = N([da, Jd], (e, t) => ({
 	...t,
 	version: e
-})), qd = () => "accept";
+})), Zd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Jd(e, t, n, r, i = qd) {
-	if (t.content.epoch < e.groupContext.epoch) throw new E("Cannot process message, epoch too old");
-	let a = await Od(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+async function Qd(e, t, n, r, i = Zd) {
+	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
+	let a = await Md(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Gc(a.content.sender)
+				senderLeafIndex: Yc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6678,16 +6720,16 @@ async function Jd(e, t, n, r, i = qd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await ud(e, a, a.content.proposal, r.hash),
+			newState: await md(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return Yd(e, a, "mls_public_message", n, i, r);
+	return $d(e, a, "mls_public_message", n, i, r);
 }
-async function Yd(e, t, n, r, i, a) {
-	if (t.content.epoch !== e.groupContext.epoch) throw new E("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await nd(e, t.content.commit.proposals, o, r, !1, a), c = i({
+async function $d(e, t, n, r, i, a) {
+	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
+	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await od(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6699,10 +6741,10 @@ async function Yd(e, t, n, r, i, a) {
 	};
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
-		if (n === void 0) throw new E("Cannot verify commit leaf node because no commiter leaf index found");
-		Ju(await qu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Ju(await Zu(s.tree, t.content.commit.path.leafNode, n));
+		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
+		Qu(await Zu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Qu(await td(s.tree, t.content.commit.path.leafNode, n));
 	}
-	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new E("Update path is required");
+	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
 		newState: {
 			...e,
@@ -6716,15 +6758,15 @@ async function Yd(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await Xd(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Gs(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await uc(f, a.hash);
-	if (t.auth.contentType !== "commit") throw new E("Received content as commit, but not auth");
-	let m = await id(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Il(h, d, m, s.pskSecret, a.kdf);
-	if (!await _l(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Xn("Could not verify confirmation tag");
-	let ee = await Gl(X(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	} : e.groupContext, [u, d, f] = await ef(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Ys(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await mc(f, a.hash);
+	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
+	let m = await cd(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Bl(h, d, m, s.pskSecret, a.kdf);
+	if (!await xl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jn("Could not verify confirmation tag");
+	let ee = await Yl(X(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = dd(e);
-	Un(d), Un(g.joinerSecret), Un(g.encryptionSecret);
+	}, [re, ie] = hd(e);
+	Vn(d), Vn(g.joinerSecret), Vn(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
 		newState: {
@@ -6743,16 +6785,16 @@ async function Yd(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function Xd(e, t, n, r, i, a, o, s) {
+async function ef(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await kc(n, J(t.leafIndex), e, r.hash), [c, l] = await Zd(s, i, J(t.leafIndex), {
+		let s = await Nc(n, J(t.leafIndex), e, r.hash), [c, l] = await tf(s, i, J(t.leafIndex), {
 			...a,
-			treeHash: await uc(s, r.hash),
+			treeHash: await mc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6762,9 +6804,9 @@ async function Xd(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Js(n, e.leafNode), c = Es(s), l = await kc(t, c, e, r.hash, !0), [u, d] = await Zd(l, i, c, {
+		let [t, s] = Qs(n, e.leafNode), c = As(s), l = await Nc(t, c, e, r.hash, !0), [u, d] = await tf(l, i, c, {
 			...a,
-			treeHash: await uc(l, r.hash),
+			treeHash: await mc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6774,26 +6816,26 @@ async function Xd(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function Zd(e, t, n, r, i, a, o) {
-	let s = await Id(e, t.privatePath, n, r, i, a, o), c = await yu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = bu(t.privatePath, await Su(c, t.privatePath.leafIndex, o)), u = c[ks(X(e.length))];
-	if (u === void 0) throw new O("Could not find secret for root");
+async function tf(e, t, n, r, i, a, o) {
+	let s = await Bd(e, t.privatePath, n, r, i, a, o), c = await Cu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = wu(t.privatePath, await Eu(c, t.privatePath.leafIndex, o)), u = c[Ns(X(e.length))];
+	if (u === void 0) throw new A("Could not find secret for root");
 	return [l, await K(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var Qd = (e) => new Uint8Array(Gd(e));
-function $d(e, t) {
-	let [n, r] = Kd(e, 0) ?? [];
+var nf = (e) => new Uint8Array(Yd(e));
+function rf(e, t) {
+	let [n, r] = Xd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function ef({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function af({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var tf = class e {
+var of = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6808,14 +6850,14 @@ var tf = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...ef(e.leaf)
+			...af(e.leaf)
 		}] : []);
-		let r = e.ratchetTree.flatMap((e) => e ? [Ge((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
+		let r = e.ratchetTree.flatMap((e) => e ? [Ue((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Nl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Ll(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6823,8 +6865,8 @@ var tf = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: $d(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await kd({
+			add: { keyPackage: rf(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await Nd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6833,8 +6875,8 @@ var tf = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: Qd(i),
-			welcome: a ? Qd({
+			commit: nf(i),
+			welcome: a ? nf({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6843,11 +6885,11 @@ var tf = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = $d(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = rf(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(r.epoch) !== this.epoch || !x(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Jd(this.state, n, Eu, this.suite);
+		let { newState: i } = await Qd(this.state, n, Au, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
 		if (!s || !c || !x(s.credential, c.credential) || !x(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
@@ -6857,87 +6899,87 @@ var tf = class e {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function nf(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await io(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function sf(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await so(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), ef(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), af(e.leafNode);
 }
-async function rf(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await oo({
+async function cf(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await lo({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [er],
+		ciphersuites: [Qn],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Ea, [], t, e);
+	}, ka, [], t, e);
 	return {
-		keyPackage: Qd({
+		keyPackage: nf({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new tf(await sd(t, r, i, [], e), e),
-		join: async (t) => new tf(await ad($d(t, "mls_welcome").welcome, r, i, Eu, e), e),
-		renew: () => rf(e, t, n)
+		createGroup: async (t) => new of(await dd(t, r, i, [], e), e),
+		join: async (t) => new of(await ld(rf(t, "mls_welcome").welcome, r, i, Au, e), e),
+		renew: () => cf(e, t, n)
 	};
 }
-async function af() {
-	let e = await ar();
+async function lf() {
+	let e = await rr();
 	return {
-		newApplicant: async (t) => rf(e, await e.signature.keygen(), t),
-		inspect: async (t) => nf($d(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => cf(e, await e.signature.keygen(), t),
+		inspect: async (t) => sf(rf(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var of;
-function sf() {
-	return of ??= cf().catch((e) => (_("e2ee unsupported", String(e)), of = void 0, null)), of;
+var uf;
+function df() {
+	return uf ??= ff().catch((e) => (_("e2ee unsupported", String(e)), uf = void 0, null)), uf;
 }
-async function cf() {
+async function ff() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await af();
+		let e = await lf();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), pi()]);
+	})(), hi()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: fi
+		createFrames: mi
 	};
 }
 // src/signaling.ts
-var lf = /* @__PURE__ */ new Map([
-	[Vr.takenOver, "replaced"],
-	[Vr.violation, "refused"],
-	[Vr.removed, "removed"],
-	[Vr.expired, "expired"],
-	[Vr.goingAway, "expired"]
-]), uf = 6e3, df = [1500, 3500], ff = 3e3, pf = 2e3, mf = 2e3, hf = 1e3, gf = [0, 100], _f = 64, vf = [
+var pf = /* @__PURE__ */ new Map([
+	[Ur.takenOver, "replaced"],
+	[Ur.violation, "refused"],
+	[Ur.removed, "removed"],
+	[Ur.expired, "expired"],
+	[Ur.goingAway, "expired"]
+]), mf = 6e3, hf = [1500, 3500], gf = 3e3, _f = 2e3, vf = 2e3, yf = 1e3, bf = [0, 100], xf = 64, Sf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], yf = /* @__PURE__ */ new Set([
+], Cf = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), bf = [1012, Vr.moved];
-function xf(e, t) {
-	let n = vf[Math.min(e, vf.length - 1)] ?? 0;
+]), wf = [1012, Ur.moved];
+function Tf(e, t) {
+	let n = Sf[Math.min(e, Sf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Sf(e, t) {
-	let n = gf[e];
-	return n === void 0 ? xf(e - gf.length, t) : Math.round(n * (.5 + t()));
+function Ef(e, t) {
+	let n = bf[e];
+	return n === void 0 ? Tf(e - bf.length, t) : Math.round(n * (.5 + t()));
 }
-function Cf(e) {
-	return e.retryAfterMs > 0 || yf.has(e.code);
+function Df(e) {
+	return e.retryAfterMs > 0 || Cf.has(e.code);
 }
-var wf = class {
+var Of = class {
 	url;
 	handler;
 	random;
@@ -6986,7 +7028,7 @@ var wf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", bf.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", wf.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -6996,7 +7038,7 @@ var wf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= _f) {
+			if (this.pending.size >= xf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -7012,7 +7054,7 @@ var wf = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(ff);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gf);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -7039,7 +7081,7 @@ var wf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, zr);
+			t = new WebSocket(this.url, Vr);
 		} catch {
 			e.failed(0);
 			return;
@@ -7052,8 +7094,8 @@ var wf = class {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && df[this.timeouts] || uf), t.onopen = () => {
-			r(uf), e.opened(t);
+		r(this.state === "resuming" && hf[this.timeouts] || mf), t.onopen = () => {
+			r(mf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7073,14 +7115,14 @@ var wf = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = lf.get(e);
+		let t = pf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > hf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Sf(this.attempt++, this.random));
+		let n = Math.max(e, Ef(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7097,7 +7139,7 @@ var wf = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), Cf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), Df(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7109,7 +7151,7 @@ var wf = class {
 				}));
 			},
 			failed: (e) => {
-				let t = lf.get(e);
+				let t = pf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7148,8 +7190,8 @@ var wf = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(mf), this.watchRequests();
-		}, pf));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vf), this.watchRequests();
+		}, _f));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7175,7 +7217,7 @@ var wf = class {
 		};
 		i();
 	}
-}, Tf = 1e4, Ef = 4e3, Df = 100, Of = class {
+}, kf = 1e4, Af = 4e3, jf = 100, Mf = class {
 	url;
 	name;
 	hooks;
@@ -7213,7 +7255,7 @@ var wf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, zr);
+		let t = new WebSocket(this.url, Vr);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7223,7 +7265,7 @@ var wf = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Ef), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Af), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7232,7 +7274,7 @@ var wf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Tf);
+		}, kf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -7241,8 +7283,8 @@ var wf = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Cf(e) || this.tries >= Df) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Sf(this.tries++, Math.random)));
+			if (!Df(e) || this.tries >= jf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Ef(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7253,21 +7295,21 @@ var wf = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, kf = {
+}, Nf = {
 	width: 1280,
 	height: 720
-}, Af = [
+}, Pf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function jf(e) {
+function Ff(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Mf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : kf, o = Math.min(t, Af.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function If(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Nf, o = Math.min(t, Pf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = jf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Ff(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7277,7 +7319,7 @@ function Mf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Nf = 1e3, Pf = class {
+var Lf = 1e3, Rf = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7306,7 +7348,7 @@ var Nf = 1e3, Pf = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Nf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Lf));
 		}
 	}
 	update(e) {
@@ -7314,7 +7356,7 @@ var Nf = 1e3, Pf = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Ff = class {
+}, zf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7331,8 +7373,8 @@ var Nf = 1e3, Pf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && di
-		}), this.serverAddress = new Pf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && pi
+		}), this.serverAddress = new Rf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -7393,7 +7435,7 @@ var Nf = 1e3, Pf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Mf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = If(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7410,7 +7452,7 @@ var Nf = 1e3, Pf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, If = 12e3, Lf = 5e3, Rf = 6, zf = class {
+}, Bf = 12e3, Vf = 5e3, Hf = 6, Uf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7424,7 +7466,7 @@ var Nf = 1e3, Pf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(If);
+				this.wasConnected || this.later(Bf);
 				break;
 			case "connected":
 			case "completed":
@@ -7448,25 +7490,25 @@ var Nf = 1e3, Pf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Lf);
+			this.asking = !1, this.connected || this.later(Vf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Rf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Hf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Bf = {
+}, Wf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Vf = 200, Hf = 1e3, Uf = 16;
-function Wf(e, t) {
+}, Gf = 200, Kf = 1e3, qf = 16;
+function Jf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Bf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Wf);
 	return n;
 }
-var Gf = class {
+var Yf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7482,7 +7524,7 @@ var Gf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Vf - performance.now() : Vf);
+		this.schedule(n ? this.sentAt + Gf - performance.now() : Gf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7490,7 +7532,7 @@ var Gf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Kf(t, n), i = this.told.get(t);
+			let r = Xf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7502,8 +7544,8 @@ var Gf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Br.tracksPerRequest) {
-			let n = e.slice(t, t + Br.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Hr.tracksPerRequest) {
+			let n = e.slice(t, t + Hr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -7511,12 +7553,12 @@ var Gf = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Hf);
+			this.schedule(t.retryAfterMs || Kf);
 		}
 	}
 };
-function Kf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Uf) * Uf, Br.viewPixels), a = {
+function Xf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / qf) * qf, Hr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7524,7 +7566,7 @@ function Kf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var qf = {
+var Zf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7534,7 +7576,7 @@ var qf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Jf = 1, Yf = 4e3, Xf = 3e5, Zf = 3, Qf = /* @__PURE__ */ new Set([
+}, Qf = 1, $f = 4e3, ep = 3e5, tp = 3, np = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7548,11 +7590,11 @@ var qf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), $f = 6, ep = 1500, tp = 500, np = (e) => new Promise((t) => setTimeout(t, e)), rp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", ip = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), rp = 6, ip = 1500, ap = 500, op = (e) => new Promise((t) => setTimeout(t, e)), sp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", cp = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), ap = class {
+].includes(e), lp = class {
 	store;
 	publishing;
 	sinks;
@@ -7592,8 +7634,8 @@ var qf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (rp(s) && o++ < $f) await np(Math.max(s.retryAfterMs, Sf(o, Math.random)));
-				else if (e && ip(s)) await this.countDown(s.retryAfterMs);
+				else if (sp(s) && o++ < rp) await op(Math.max(s.retryAfterMs, Ef(o, Math.random)));
+				else if (e && cp(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7604,14 +7646,14 @@ var qf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await np(e % 1e3 || 1e3);
+		}), await op(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Of(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Mf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7629,10 +7671,10 @@ var qf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), sf()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), df()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new wf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Of(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7644,7 +7686,7 @@ var qf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Jf }
+			...c && { e2ee: Qf }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7669,7 +7711,7 @@ var qf = {
 		}
 	}
 	findAdmissions(e) {
-		return e.type === "dial" ? [[e.call], Kr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Kr.admit];
+		return e.type === "dial" ? [[e.call], Jr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Jr.admit];
 	}
 	async exportKey(e) {
 		if (!this.encryption) throw new i("e2ee_no_key");
@@ -7679,11 +7721,11 @@ var qf = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Br.tracksPerRequest),
+				knocks: i.slice(a, a + Hr.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Br.tracksPerRequest) < i.length);
+		while ((a += Hr.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7763,11 +7805,11 @@ var qf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Gf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new zf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Yf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Uf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < Zf ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < tp ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7777,13 +7819,13 @@ var qf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Ff(t.iceServers, {
+		let c = new zf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(tp),
+			serverMoved: () => e.probe(ap),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7807,7 +7849,7 @@ var qf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new ai(t, this.store, n, {
+		return new si(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7856,7 +7898,7 @@ var qf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), Yf);
+				}), $f);
 				return;
 			}
 			case "moved":
@@ -7912,7 +7954,7 @@ var qf = {
 		}
 	}
 	show() {
-		this.views?.show(Wf(this.store.get(), this.sizes));
+		this.views?.show(Jf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7921,8 +7963,8 @@ var qf = {
 			let t = new Set(ye(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Br.tracksPerRequest) {
-				let r = n.slice(t, t + Br.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Hr.tracksPerRequest) {
+				let r = n.slice(t, t + Hr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -7948,7 +7990,7 @@ var qf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), ep) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), ip) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -7976,8 +8018,8 @@ var qf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + Xf;
-		await np(e);
+		let i = Date.now() + ep;
+		await op(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -7987,8 +8029,8 @@ var qf = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (Qf.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				ip(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await np(Math.max(o.retryAfterMs, xf(e, Math.random)));
+				if (np.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				cp(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await op(Math.max(o.retryAfterMs, Tf(e, Math.random)));
 			}
 		}
 	}
@@ -8008,12 +8050,12 @@ var qf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, op = {
+}, up = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function sp(e, t) {
-	for (let n of (t && op[e]) ?? []) {
+async function dp(e, t) {
+	for (let n of (t && up[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -8034,7 +8076,7 @@ async function sp(e, t) {
 	return "";
 }
 // src/store.ts
-function cp(e, t) {
+function fp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -8056,7 +8098,7 @@ function cp(e, t) {
 	};
 }
 // src/ui/picture.ts
-var lp = class {
+var pp = class {
 	video;
 	live;
 	shown = "";
@@ -8065,17 +8107,17 @@ var lp = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), up(this.video, null), !n)) return;
-		up(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), mp(this.video, null), !n)) return;
+		mp(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function up(e, t) {
+function mp(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var dp = class {
+var hp = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8153,7 +8195,7 @@ var dp = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = fp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = gp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8166,7 +8208,7 @@ var dp = class {
 		this.changed(e);
 	}
 };
-function fp({ video: e, width: t, height: n }) {
+function gp({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8177,73 +8219,73 @@ function fp({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var pp = !1, mp = null, hp = !1;
-function gp(e) {
-	pp !== e && (pp = e, _p());
+var _p = !1, vp = null, yp = !1;
+function bp(e) {
+	_p !== e && (_p = e, xp());
 }
-async function _p() {
-	hp || (pp ? mp || document.hidden || !("wakeLock" in navigator) || (hp = !0, mp = await navigator.wakeLock.request("screen").catch(() => null), hp = !1, mp?.addEventListener("release", () => {
-		mp = null;
-	}), pp || await _p()) : (await mp?.release().catch(() => void 0), mp = null));
+async function xp() {
+	yp || (_p ? vp || document.hidden || !("wakeLock" in navigator) || (yp = !0, vp = await navigator.wakeLock.request("screen").catch(() => null), yp = !1, vp?.addEventListener("release", () => {
+		vp = null;
+	}), _p || await xp()) : (await vp?.release().catch(() => void 0), vp = null));
 }
-document.addEventListener("visibilitychange", () => void _p());
+document.addEventListener("visibilitychange", () => void xp());
 // node_modules/@noble/hashes/utils.js
-function vp(e) {
+function Sp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function yp(e, t = "") {
+function Cp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function bp(e, t, n = "") {
-	let r = vp(e), i = e?.length, a = t !== void 0;
+function wp(e, t, n = "") {
+	let r = Sp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function xp(e) {
+function Tp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	yp(e.outputLen), yp(e.blockLen);
+	Cp(e.outputLen), Cp(e.blockLen);
 }
-function Sp(e, t = !0) {
+function Ep(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Cp(e, t) {
-	bp(e, void 0, "digestInto() output");
+function Dp(e, t) {
+	wp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function wp(e) {
+function Op(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Tp(...e) {
+function kp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Ep(e) {
+function Ap(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Dp(e, t) {
+function jp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Op = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function kp(e) {
+var Mp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Np(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Ap(e) {
-	for (let t = 0; t < e.length; t++) e[t] = kp(e[t]);
+function Pp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Np(e[t]);
 	return e;
 }
-var jp = Op ? (e) => e : Ap;
-function Mp(e, t = {}) {
+var Fp = Mp ? (e) => e : Pp;
+function Ip(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Np = (e) => ({ oid: Uint8Array.from([
+var Lp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8255,7 +8297,7 @@ var Np = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Pp = class {
+]) }), Rp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8263,20 +8305,20 @@ var Np = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (xp(e), bp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Tp(e), wp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Tp(r);
+		this.oHash.update(r), kp(r);
 	}
 	update(e) {
-		return Sp(this), this.iHash.update(e), this;
+		return Ep(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Sp(this), bp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Ep(this), wp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8293,31 +8335,31 @@ var Np = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Fp = (e, t, n) => new Pp(e, t).update(n).digest();
-Fp.create = (e, t) => new Pp(e, t);
+}, zp = (e, t, n) => new Rp(e, t).update(n).digest();
+zp.create = (e, t) => new Rp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Ip(e, t, n) {
-	return xp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Fp(e, n, t);
+function Bp(e, t, n) {
+	return Tp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), zp(e, n, t);
 }
-var Lp = /* @__PURE__ */ Uint8Array.of(0), Rp = /* @__PURE__ */ Uint8Array.of();
-function zp(e, t, n, r = 32) {
-	xp(e), yp(r, "length");
+var Vp = /* @__PURE__ */ Uint8Array.of(0), Hp = /* @__PURE__ */ Uint8Array.of();
+function Up(e, t, n, r = 32) {
+	Tp(e), Cp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Rp : bp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Fp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Lp[0] = e + 1, c.update(e === 0 ? Rp : l).update(n).update(Lp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Tp(l, Lp), o.slice(0, r);
+	n === void 0 ? n = Hp : wp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = zp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Vp[0] = e + 1, c.update(e === 0 ? Hp : l).update(n).update(Vp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), kp(l, Vp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Bp(e, t, n) {
+function Wp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Vp(e, t, n) {
+function Gp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Hp = class {
+var Kp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8329,27 +8371,27 @@ var Hp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ep(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ap(this.buffer);
 	}
 	update(e) {
-		Sp(this), bp(e);
+		Ep(this), wp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Ep(e);
+				let t = Ap(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Sp(this), Cp(e, this), this.finished = !0;
+		Ep(this), Dp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Tp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, kp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Ep(e), s = this.outputLen;
+		let o = Ap(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8369,7 +8411,7 @@ var Hp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Up = /* @__PURE__ */ Uint32Array.from([
+}, qp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8378,25 +8420,25 @@ var Hp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Wp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Gp = /* @__PURE__ */ BigInt(32);
-function Kp(e, t = !1) {
+]), Jp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Yp = /* @__PURE__ */ BigInt(32);
+function Xp(e, t = !1) {
 	return t ? {
-		h: Number(e & Wp),
-		l: Number(e >> Gp & Wp)
+		h: Number(e & Jp),
+		l: Number(e >> Yp & Jp)
 	} : {
-		h: Number(e >> Gp & Wp) | 0,
-		l: Number(e & Wp) | 0
+		h: Number(e >> Yp & Jp) | 0,
+		l: Number(e & Jp) | 0
 	};
 }
-function qp(e, t = !1) {
+function Zp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Kp(e[a], t);
+		let { h: n, l: o } = Xp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Jp = (e, t, n) => e << n | t >>> 32 - n, Yp = (e, t, n) => t << n | e >>> 32 - n, Xp = (e, t, n) => t << n - 32 | e >>> 64 - n, Zp = (e, t, n) => e << n - 32 | t >>> 64 - n, Qp = /* @__PURE__ */ Uint32Array.from([
+var Qp = (e, t, n) => e << n | t >>> 32 - n, $p = (e, t, n) => t << n | e >>> 32 - n, em = (e, t, n) => t << n - 32 | e >>> 64 - n, tm = (e, t, n) => e << n - 32 | t >>> 64 - n, nm = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8461,7 +8503,7 @@ var Jp = (e, t, n) => e << n | t >>> 32 - n, Yp = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), $p = /* @__PURE__ */ new Uint32Array(64), em = class extends Hp {
+]), rm = /* @__PURE__ */ new Uint32Array(64), im = class extends Kp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8482,37 +8524,37 @@ var Jp = (e, t, n) => e << n | t >>> 32 - n, Yp = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) $p[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) rm[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = $p[e - 15], n = $p[e - 2], r = Dp(t, 7) ^ Dp(t, 18) ^ t >>> 3, i = Dp(n, 17) ^ Dp(n, 19) ^ n >>> 10;
-			$p[e] = i + $p[e - 7] + r + $p[e - 16] | 0;
+			let t = rm[e - 15], n = rm[e - 2], r = jp(t, 7) ^ jp(t, 18) ^ t >>> 3, i = jp(n, 17) ^ jp(n, 19) ^ n >>> 10;
+			rm[e] = i + rm[e - 7] + r + rm[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Dp(o, 6) ^ Dp(o, 11) ^ Dp(o, 25), u = l + t + Bp(o, s, c) + Qp[e] + $p[e] | 0, d = (Dp(n, 2) ^ Dp(n, 13) ^ Dp(n, 22)) + Vp(n, r, i) | 0;
+			let t = jp(o, 6) ^ jp(o, 11) ^ jp(o, 25), u = l + t + Wp(o, s, c) + nm[e] + rm[e] | 0, d = (jp(n, 2) ^ jp(n, 13) ^ jp(n, 22)) + Gp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Tp($p);
+		kp(rm);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Tp(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), kp(this.buffer);
 	}
-}, tm = class extends em {
-	A = Up[0] | 0;
-	B = Up[1] | 0;
-	C = Up[2] | 0;
-	D = Up[3] | 0;
-	E = Up[4] | 0;
-	F = Up[5] | 0;
-	G = Up[6] | 0;
-	H = Up[7] | 0;
+}, am = class extends im {
+	A = qp[0] | 0;
+	B = qp[1] | 0;
+	C = qp[2] | 0;
+	D = qp[3] | 0;
+	E = qp[4] | 0;
+	F = qp[5] | 0;
+	G = qp[6] | 0;
+	H = qp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, nm = /* @__PURE__ */ Mp(() => new tm(), /* @__PURE__ */ Np(1)), Z = {
+}, om = /* @__PURE__ */ Ip(() => new am(), /* @__PURE__ */ Lp(1)), Z = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8530,16 +8572,16 @@ var Jp = (e, t, n) => e << n | t >>> 32 - n, Yp = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function rm(e) {
+function sm(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
 		if (a >= 128) {
 			let t = a & 127;
-			if (t < 1 || t > 3) throw S();
+			if (t < 1 || t > 3) throw w();
 			for (a = 0; t > 0; t--) a = a * 256 + (e[n++] ?? 0);
 		}
-		if (n + a > e.length) throw S();
+		if (n + a > e.length) throw w();
 		t.push({
 			tag: i,
 			whole: e.slice(r, n + a),
@@ -8549,67 +8591,67 @@ function rm(e) {
 	return t;
 }
 function Q(e, t) {
-	return rm($(e, t));
+	return sm($(e, t));
 }
 function $(e, t) {
-	if (e?.tag !== t) throw S();
+	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function im(e) {
+function cm(e) {
 	let t = [], n = 0;
 	for (let r of $(e, Z.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var am = (e) => String.fromCharCode(...e);
-function om(e) {
-	let t = am($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
-	if (!r) throw S();
+var lm = (e) => String.fromCharCode(...e);
+function um(e) {
+	let t = lm($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function sm(e) {
-	if (e.length === 0 || e[0] >= 128) throw S();
+function dm(e) {
+	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/account/constraints.ts
-var cm = [
+var fm = [
 	Z.email,
 	Z.dns,
 	Z.uri,
 	Z.address
 ];
-function lm(e, t) {
+function pm(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== Z.address && !um(t) ? !1 : (r.length === 0 || r.some((e) => dm(t, e))) && !n.some((e) => !e.permitted && dm(t, e));
+	return t.tag !== Z.address && !mm(t) ? !1 : (r.length === 0 || r.some((e) => hm(t, e))) && !n.some((e) => !e.permitted && hm(t, e));
 }
-function um(e) {
-	let t = am(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
+function mm(e) {
+	let t = lm(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function dm(e, { permitted: t, base: n }) {
+function hm(e, { permitted: t, base: n }) {
 	if (e.tag === Z.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = um(e), i = am(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Z.email && a >= 0) return r === o && am(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = mm(e), i = lm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Z.email && a >= 0) return r === o && lm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var fm = "2.5.29.32.0";
-function pm(e) {
+var gm = "2.5.29.32.0";
+function _m(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [fm];
+	], i = [gm];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== fm && (i.includes(e) || i.includes(fm)));
-		if (o.asserted.includes(fm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === fm || e.subject === fm)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(fm)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== gm && (i.includes(e) || i.includes(gm)));
+		if (o.asserted.includes(gm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === gm || e.subject === gm)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(gm)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -8617,23 +8659,23 @@ function pm(e) {
 	return !0;
 }
 // src/account/signature.ts
-var { subtle: mm } = crypto, hm = 1024, gm = {
+var { subtle: vm } = crypto, ym = 1024, bm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, _m = {
+}, xm = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, vm = {
+}, Sm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, ym = {
+}, Cm = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, bm = {
+}, wm = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8660,19 +8702,19 @@ var { subtle: mm } = crypto, hm = 1024, gm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function xm(e) {
-	if (!e) throw S();
+function Tm(e) {
+	if (!e) throw w();
 	let [t, n] = Q(e, Z.sequence), [r, i] = Q(t, Z.sequence), a;
-	switch (im(r)) {
+	switch (cm(r)) {
 		case "1.2.840.10045.2.1":
-			a = gm[im(i)];
+			a = bm[cm(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = Q(rm($(n, Z.bits).slice(1))[0], Z.sequence);
-			Sm($(e, Z.integer)) >= hm && (a = "RSA");
+			let [e] = Q(sm($(n, Z.bits).slice(1))[0], Z.sequence);
+			Em($(e, Z.integer)) >= ym && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -8680,15 +8722,15 @@ function xm(e) {
 		kind: a
 	} : null;
 }
-function Sm(e) {
+function Em(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function Cm(e) {
+function Dm(e) {
 	let [t, n] = Q(e, Z.sequence);
-	return im(t) === "1.2.840.113549.1.1.10" ? wm(n) : bm[im(t)] ?? null;
+	return cm(t) === "1.2.840.113549.1.1.10" ? Om(n) : wm[cm(t)] ?? null;
 }
-function wm(e) {
+function Om(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -8696,78 +8738,78 @@ function wm(e) {
 		163
 	].map((t) => {
 		let n = Q(e, Z.sequence).find((e) => e.tag === t);
-		return n && rm(n.content)[0];
+		return n && sm(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => vm[im(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
-	return !c || im(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : sm($(r, Z.integer)) === ym[c] ? {
+	let a = (e) => Sm[cm(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
+	return !c || cm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : dm($(r, Z.integer)) === Cm[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function Tm(e, t) {
+function km(e, t) {
 	let n = new Uint8Array(2 * t);
-	return Q(rm(e)[0], Z.sequence).forEach((e, r) => {
+	return Q(sm(e)[0], Z.sequence).forEach((e, r) => {
 		let i = $(e, Z.integer), a = i.slice(+(i[0] === 0));
-		if (r > 1 || a.length > t) throw S();
+		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Em({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => mm.importKey("spki", e, t, !1, ["verify"]);
+async function Am({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => vm.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && mm.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && mm.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && vm.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && vm.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), Tm(i, _m[t]), r);
-		default: return t === "RSA" && mm.verify({
+		}), km(i, xm[t]), r);
+		default: return t === "RSA" && vm.verify({
 			name: n.name,
-			saltLength: ym[n.hash]
+			saltLength: Cm[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/account/certificate.ts
-var Dm = 100;
-function Om(e, t, n) {
+var jm = 100;
+function Mm(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = $(t, Z.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => cm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => fm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = sm($(e, Z.integer));
+			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = dm($(e, Z.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = Q(t, Z.sequence).flatMap((e) => rm(e.content).map((t) => {
+			let e = Q(t, Z.sequence).flatMap((e) => sm(e.content).map((t) => {
 				let [n] = Q(t, Z.sequence);
-				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw S();
+				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw w();
 				return {
 					permitted: e.tag === Z.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => cm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => fm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => im(Q(e, Z.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => cm(Q(e, Z.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = Q(t, Z.sequence).map((e) => {
 			let [t, n] = Q(e, Z.sequence);
 			return {
-				issuer: im(t),
-				subject: im(n)
+				issuer: cm(t),
+				subject: cm(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = sm(e.content);
+			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = dm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(im(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = sm($(t, Z.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(cm(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = dm($(t, Z.integer)), !0;
 		default: return !1;
 	}
 }
-function km(e) {
+function Nm(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -8785,36 +8827,36 @@ function km(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? Q(Q(e, Z.extensions)[0], Z.sequence) : []) {
-		let [e, ...i] = Q(r, Z.sequence), a = im(e);
-		if (n.has(a)) throw S();
+		let [e, ...i] = Q(r, Z.sequence), a = cm(e);
+		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && Om(a, rm(s)[0], t);
+		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && Mm(a, sm(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Am(e) {
-	let t = rm(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? sm($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x($(r, Z.sequence), $(c, Z.sequence))) throw S();
-	sm($(s, Z.integer));
-	let [m, h] = Q(u, Z.sequence), g = km(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
+function Pm(e) {
+	let t = sm(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? dm($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x($(r, Z.sequence), $(c, Z.sequence))) throw w();
+	dm($(s, Z.integer));
+	let [m, h] = Q(u, Z.sequence), g = Nm(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => am(e.content)),
-		from: om(m),
-		until: om(h),
-		publicKey: xm(f),
+		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => lm(e.content)),
+		from: um(m),
+		until: um(h),
+		publicKey: Tm(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: Cm(r),
+		scheme: Dm(r),
 		signature: $(i, Z.bits).slice(1)
 	};
 }
-var jm = {
+var Fm = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8829,59 +8871,59 @@ var jm = {
 		hash: "SHA-256"
 	}
 };
-async function Mm({ publicKey: e }, t, n) {
-	let r = e && jm[e.kind];
-	return e && r ? Em(e, r, t, n) : !1;
+async function Im({ publicKey: e }, t, n) {
+	let r = e && Fm[e.kind];
+	return e && r ? Am(e, r, t, n) : !1;
 }
-function Nm(e, t) {
+function Lm(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Pm(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => lm(t.subtrees, e))) && (!n || pm(e));
+function Rm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => pm(t.subtrees, e))) && (!n || _m(e));
 }
-async function Fm(e, t, n) {
-	let [r, ...i] = e.map(Am);
-	if (!r || !Nm(r, n)) return null;
+async function zm(e, t, n) {
+	let [r, ...i] = e.map(Pm);
+	if (!r || !Lm(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Am(e)];
+			return [Pm(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Nm(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Lm(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Dm || !Pm(e, l, o)) && await Em(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > jm || !Rm(e, l, o)) && await Am(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var Im = new tn(), Lm = new nn();
-async function Rm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Vm(e, t, a, i).createSenderContext({
-		recipientPublicKey: Bm,
+var Bm = new $t(), Vm = new en();
+async function Hm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Gm(e, t, a, i).createSenderContext({
+		recipientPublicKey: Wm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Hm(o)
+		context: Km(o)
 	};
 }
-async function zm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Vm(e, t, a, r).createRecipientContext({
-		recipientKey: Bm,
+async function Um(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Gm(e, t, a, r).createRecipientContext({
+		recipientKey: Wm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Hm(o);
+	return a.fill(0), Km(o);
 }
-var Bm = {};
-function Vm({ id: e }, t, n, r) {
-	return new jn({
+var Wm = {};
+function Gm({ id: e }, t, n, r) {
+	return new kn({
 		kem: {
 			id: e,
 			encap: async () => ({
@@ -8890,11 +8932,11 @@ function Vm({ id: e }, t, n, r) {
 			}),
 			decap: async () => n.buffer
 		},
-		kdf: new Nn(),
+		kdf: new jn(),
 		aead: t
 	});
 }
-function Hm(e) {
+function Km(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8902,36 +8944,36 @@ function Hm(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var Um = BigInt(0), Wm = BigInt(1), Gm = BigInt(2), Km = BigInt(7), qm = BigInt(256), Jm = BigInt(113), Ym = [], Xm = [], Zm = [];
-for (let e = 0, t = Wm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], Ym.push(2 * (5 * r + n)), Xm.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Um;
-	for (let e = 0; e < 7; e++) t = (t << Wm ^ (t >> Km) * Jm) % qm, t & Gm && (i ^= Wm << (Wm << BigInt(e)) - Wm);
-	Zm.push(i);
+var qm = BigInt(0), Jm = BigInt(1), Ym = BigInt(2), Xm = BigInt(7), Zm = BigInt(256), Qm = BigInt(113), $m = [], eh = [], th = [];
+for (let e = 0, t = Jm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], $m.push(2 * (5 * r + n)), eh.push((e + 1) * (e + 2) / 2 % 64);
+	let i = qm;
+	for (let e = 0; e < 7; e++) t = (t << Jm ^ (t >> Xm) * Qm) % Zm, t & Ym && (i ^= Jm << (Jm << BigInt(e)) - Jm);
+	th.push(i);
 }
-var Qm = qp(Zm, !0), $m = Qm[0], eh = Qm[1], th = (e, t, n) => n > 32 ? Xp(e, t, n) : Jp(e, t, n), nh = (e, t, n) => n > 32 ? Zp(e, t, n) : Yp(e, t, n);
-function rh(e, t = 24) {
+var nh = Zp(th, !0), rh = nh[0], ih = nh[1], ah = (e, t, n) => n > 32 ? em(e, t, n) : Qp(e, t, n), oh = (e, t, n) => n > 32 ? tm(e, t, n) : $p(e, t, n);
+function sh(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = th(a, o, 1) ^ n[r], c = nh(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ah(a, o, 1) ^ n[r], c = oh(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = Xm[n], a = th(t, i, r), o = nh(t, i, r), s = Ym[n];
+			let r = eh[n], a = ah(t, i, r), o = oh(t, i, r), s = $m[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= $m[r], e[1] ^= eh[r];
+		e[0] ^= rh[r], e[1] ^= ih[r];
 	}
-	Tp(n);
+	kp(n);
 }
-var ih = class e {
+var ch = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8944,17 +8986,17 @@ var ih = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, yp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = wp(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Cp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Op(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		jp(this.state32), rh(this.state32, this.rounds), jp(this.state32), this.posOut = 0, this.pos = 0;
+		Fp(this.state32), sh(this.state32, this.rounds), Fp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Sp(this), bp(e);
+		Ep(this), wp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -8970,7 +9012,7 @@ var ih = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Sp(this, !1), bp(e), this.finish();
+		Ep(this, !1), wp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -8984,94 +9026,94 @@ var ih = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return yp(e), this.xofInto(new Uint8Array(e));
+		return Cp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Cp(e, this), this.finished) throw Error("digest() was already called");
+		if (Dp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Tp(this.state);
+		this.destroyed = !0, kp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, ah = /* @__PURE__ */ ((e, t, n, r = {}) => Mp(() => new ih(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Np(8)), { subtle: oh } = crypto, sh = oh, ch = { name: "ML-KEM-768" }, lh = "raw-public", uh = async (e, t) => new Uint8Array(await oh.deriveBits({
+}, lh = /* @__PURE__ */ ((e, t, n, r = {}) => Ip(() => new ch(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Lp(8)), { subtle: uh } = crypto, dh = uh, fh = { name: "ML-KEM-768" }, ph = "raw-public", mh = async (e, t) => new Uint8Array(await uh.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), dh = async (e, t = "raw") => new Uint8Array(await oh.exportKey(t, e)), fh = new Mn(), ph = {
-	id: fh.id,
+}, e, 256)), hh = async (e, t = "raw") => new Uint8Array(await uh.exportKey(t, e)), gh = new An(), _h = {
+	id: gh.id,
 	async generate() {
-		let e = await oh.generateKey({
+		let e = await uh.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return mh(e.privateKey, await dh(e.publicKey));
+		return vh(e.privateKey, await hh(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await fh.encap({ recipientPublicKey: await hh(e) });
+		let { enc: t, sharedSecret: n } = await gh.encap({ recipientPublicKey: await yh(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function mh(e, t) {
+function vh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await hh(t)
+				publicKey: await yh(t)
 			};
-			return new Uint8Array(await fh.decap({
+			return new Uint8Array(await gh.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
-				throw S();
+				throw w();
 			}));
 		}
 	};
 }
-var hh = (e) => fh.deserializePublicKey(e).catch(() => {
-	throw S();
-}), gh = 1184, _h = 1088, vh = {
+var yh = (e) => gh.deserializePublicKey(e).catch(() => {
+	throw w();
+}), bh = 1184, xh = 1088, Sh = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([oh.generateKey(ch, !1, ["encapsulateBits", "decapsulateBits"]), oh.generateKey("X25519", !1, ["deriveBits"])]);
-		return yh(async (t) => new Uint8Array(await sh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await dh(e.publicKey, lh), await dh(t.publicKey)));
+		let [e, t] = await Promise.all([uh.generateKey(fh, !1, ["encapsulateBits", "decapsulateBits"]), uh.generateKey("X25519", !1, ["deriveBits"])]);
+		return Ch(async (t) => new Uint8Array(await dh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await hh(e.publicKey, ph), await hh(t.publicKey)));
 	},
 	async encapsulate(e) {
-		if (e.length !== 1216) throw S();
-		let t = e.slice(gh), [n, r, i] = await Promise.all([
-			oh.importKey(lh, e.slice(0, gh), ch, !0, ["encapsulateBits"]).catch(() => {
-				throw S();
+		if (e.length !== 1216) throw w();
+		let t = e.slice(bh), [n, r, i] = await Promise.all([
+			uh.importKey(ph, e.slice(0, bh), fh, !0, ["encapsulateBits"]).catch(() => {
+				throw w();
 			}),
-			oh.importKey("raw", t, "X25519", !0, []),
-			oh.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await sh.encapsulateBits("ML-KEM-768", n), s = await dh(i.publicKey), c = bh(new Uint8Array(a), await uh(i.privateKey, r), s, t);
+			uh.importKey("raw", t, "X25519", !0, []),
+			uh.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await dh.encapsulateBits("ML-KEM-768", n), s = await hh(i.publicKey), c = wh(new Uint8Array(a), await mh(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function yh(e, t, n) {
+function Ch(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
-			if (r.length !== 1120) throw S();
-			let i = r.slice(_h), a = await oh.importKey("raw", i, "X25519", !0, []);
-			return bh(await e(r.slice(0, _h)), await uh(t, a), i, n.slice(gh));
+			if (r.length !== 1120) throw w();
+			let i = r.slice(xh), a = await uh.importKey("raw", i, "X25519", !0, []);
+			return wh(await e(r.slice(0, xh)), await mh(t, a), i, n.slice(bh));
 		}
 	};
 }
-function bh(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = ah(i);
+function wh(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = lh(i);
 	for (let n of [
 		e,
 		t,
@@ -9079,86 +9121,86 @@ function bh(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var xh;
-function Sh() {
-	return xh ??= vh.generate().then(() => !0, () => !1), xh;
+var Th;
+function Eh() {
+	return Th ??= Sh.generate().then(() => !0, () => !1), Th;
 }
 // src/account/channel.ts
-var { subtle: Ch } = crypto, wh = {
+var { subtle: Dh } = crypto, Oh = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Th = {
+}, kh = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Eh = 1, Dh = 204800, Oh = 7948800, kh = 16, Ah = 25, jh = 16, Mh = (e, t) => v(`sotto ${e} 1 ${t}`), Nh = b(0, 1);
-async function Ph(e, t, n) {
-	let r = new qe(t);
-	if (r.integer(1) !== wh.identity) throw S();
+}, Ah = 1, jh = 204800, Mh = 7948800, Nh = 16, Ph = 25, Fh = 16, Ih = (e, t) => v(`sotto ${e} 1 ${t}`), Lh = b(0, 1);
+async function Rh(e, t, n) {
+	let r = new Ge(t);
+	if (r.integer(1) !== Oh.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
-	if (o < 1 || o > 5) throw S();
+	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Fm(s, e.roots, n);
+	let l = await zm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Mm(l, y(Mh(e.service, "identity"), Nh, a), c)) throw new i("untrusted", "invalid identity signature");
-	let u = new qe(a);
-	if (u.integer(1) !== Eh) throw S();
+	if (!await Im(l, y(Ih(e.service, "identity"), Lh, a), c)) throw new i("untrusted", "invalid identity signature");
+	let u = new Ge(a);
+	if (u.integer(1) !== Ah) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
-		if (m.has(e)) throw S();
+		if (m.has(e)) throw w();
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Oh) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Mh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
-		hash: await Ke(a),
+		hash: await We(a),
 		until: p * 1e3,
 		keys: m
 	};
 }
-async function Fh(e) {
-	if (e.keys.has(1) && await Sh()) return {
+async function zh(e) {
+	if (e.keys.has(1) && await Eh()) return {
 		suite: 1,
-		kem: vh
+		kem: Sh
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: ph
+		kem: _h
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Ih(e, t, n) {
-	let r = await n.generate(), i = y(b(wh.open, 1), b(Eh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Rm(n, Im, e.keys.get(t), y(Mh(e.service, "open"), Nh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Bh(e, t, n) {
+	let r = await n.generate(), i = y(b(Oh.open, 1), b(Ah, 1), b(t, 2), e.hash), { enc: a, context: o } = await Hm(n, Bm, e.keys.get(t), y(Ih(e.service, "open"), Lh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Lh(e.service, n, r, c, s, t)
+		finish: (t) => Vh(e.service, n, r, c, s, t)
 	};
 }
-async function Lh(e, t, n, r, a, o) {
-	let s = new qe(o);
-	if (s.integer(1) !== wh.accept) throw S();
-	let c = s.take(kh), l = s.bytes16(), u = s.take(32);
+async function Vh(e, t, n, r, a, o) {
+	let s = new Ge(o);
+	if (s.integer(1) !== Oh.accept) throw w();
+	let c = s.take(Nh), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Rh(e, r, await (await zm(t, Lm, n, l, y(Mh(e, "accept"), Nh, await Ke(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Hh(e, r, await (await Um(t, Vm, n, l, y(Ih(e, "accept"), Lh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new zh(e, c, d.binding, d.toService, d.toClient);
+	return new Uh(e, c, d.binding, d.toService, d.toClient);
 }
-async function Rh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await Ke(y(Mh(e, "transcript"), Nh, ...a)), s = Ip(nm, n, t);
+async function Hh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Ih(e, "transcript"), Lh, ...a)), s = Bp(om, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => zp(nm, s, y(Mh(e, t), Nh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Ch.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Up(om, s, y(Ih(e, t), Lh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Dh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -9171,7 +9213,7 @@ async function Rh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var zh = class {
+var Uh = class {
 	id;
 	binding;
 	service;
@@ -9183,17 +9225,17 @@ var zh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(wh.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + jh > Dh) throw new i("too_large");
-		return y(t, new Uint8Array(await Ch.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Oh.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Fh > jh) throw new i("too_large");
+		return y(t, new Uint8Array(await Dh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ah);
-		if (!x(t, y(b(wh.data, 1), this.id, b(this.came++, 8)))) throw S();
+		let t = e.slice(0, Ph);
+		if (!x(t, y(b(Oh.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await Ch.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ah)));
+			return new Uint8Array(await Dh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ph)));
 		} catch {
-			throw S();
+			throw w();
 		}
 	}
 	parameters(e, t, n) {
@@ -9203,21 +9245,21 @@ var zh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Mh(this.service, "frame"), Nh, b(e, 1), n)
+			additionalData: y(Ih(this.service, "frame"), Lh, b(e, 1), n)
 		};
 	}
 };
-function Bh(e) {
+function Wh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
+var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Th.busy ? "busy" : e === Th.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === kh.busy ? "busy" : e === kh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Gh = class {
+}, Yh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9245,7 +9287,7 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === wh.reset) throw new Wh(t[t.length - 1] ?? 0);
+		if (t[0] === Oh.reset) throw new Jh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9256,7 +9298,7 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Kh = class {
+}, Xh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9270,7 +9312,7 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Uh;
+		return !this.over && Date.now() - this.since < qh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9278,7 +9320,7 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Bh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Wh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9289,14 +9331,14 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(wh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Hh));
+				let e = await this.session.open(await this.frames.expect(Oh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Kh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, qh = class {
+}, Zh = class {
 	way;
 	peer = null;
 	line = null;
@@ -9304,11 +9346,11 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Vh;
+		let n = Date.now() + Gh;
 		for (let r = 0;; r++) {
-			let a = await Jh(n, this.open()), o = a.received;
+			let a = await Qh(n, this.open()), o = a.received;
 			try {
-				return await Jh(n, a.ask(typeof e == "function" ? await e() : e));
+				return await Qh(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9325,25 +9367,25 @@ var Vh = 2e4, Hh = 6e4, Uh = 33e5, Wh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Wh) || t.reason !== Th.identity || e > 0) throw t;
+			if (!(t instanceof Jh) || t.reason !== kh.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Gh(o);
-			await Jh(Date.now() + Vh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([wh.identify])), this.peer = await Ph(n, await e.expect(wh.identity), Date.now()));
-			let { suite: t, kem: a } = await Fh(this.peer), s = await Ih(this.peer, t, a);
+			let e = new Yh(o);
+			await Qh(Date.now() + Gh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Oh.identify])), this.peer = await Rh(n, await e.expect(Oh.identity), Date.now()));
+			let { suite: t, kem: a } = await zh(this.peer), s = await Bh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Kh(e, await s.finish(await e.expect(wh.accept)), i);
+			let c = new Xh(e, await s.finish(await e.expect(Oh.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Jh(e, t) {
+async function Qh(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9354,12 +9396,12 @@ async function Jh(e, t) {
 	}
 }
 // src/account/identity.ts
-var Yh = class {
+var $h = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new qh({
+		this.domain = e.domain, this.asking = new Zh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9377,9 +9419,9 @@ var Yh = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw Xh(r);
+			throw eg(r);
 		}
-		throw Xh({
+		throw eg({
 			status: r,
 			headers: i,
 			body: {
@@ -9393,16 +9435,16 @@ var Yh = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Cr());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = wr());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Sr(r, {
+			let a = r && await Cr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: Cr(),
+				id: wr(),
 				method: e,
 				path: t,
 				headers: {
@@ -9419,34 +9461,34 @@ var Yh = class {
 		};
 	}
 };
-function Xh({ headers: e, body: t }) {
+function eg({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var Zh = 16, Qh = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => Ue((await Ke(y(v(e), b(0, 1), t))).subarray(0, Zh))));
-async function $h(e) {
-	return (await Qh(e)).join(".");
+var tg = 16, ng = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, tg))));
+async function rg(e) {
+	return (await ng(e)).join(".");
 }
-async function eg({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await tg(e, n) : e, s = new Yh(o, r, i);
+async function ig({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ag(e, n) : e, s = new $h(o, r, i);
 	try {
-		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(We(e))), r = Date.parse(t) - Date.now();
+		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await $h(o),
+				fingerprint: await rg(o),
 				basis: a
 			},
-			keys: n.map(We),
+			keys: n.map(C),
 			clockOffsetMs: r
 		};
 	} finally {
 		s.close();
 	}
 }
-async function tg(e, t) {
-	let n = await Qh(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function ag(e, t) {
+	let n = await ng(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9454,7 +9496,7 @@ async function tg(e, t) {
 	};
 }
 // src/account/trust.ts
-async function ng(e) {
+async function og(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9467,25 +9509,34 @@ async function ng(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return rg(await t.json().catch(() => null));
+	return sg(await t.json().catch(() => null));
 }
-function rg(e) {
+function sg(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
 		domain: t,
-		roots: n.map((e) => We(String(e)))
+		roots: n.map((e) => C(String(e)))
 	};
 }
+function cg(e, t) {
+	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
+}
+async function lg({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => ug(await We(e))))];
+}
+function ug(e) {
+	return Ue(e).toUpperCase().replace(/..(?=.)/g, "$&:");
+}
 // sdk/src/identity.ts
-function ig(e, t) {
+function dg(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await ng((e, t) => fetch(n + String(e), t));
+			let e = await og((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return eg({
+			return ig({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9495,11 +9546,11 @@ function ig(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function ag(e) {
-	let t = new og(e);
+async function fg(e) {
+	let t = new pg(e);
 	return await t.join(), t;
 }
-var og = class {
+var pg = class {
 	store;
 	media;
 	publishing;
@@ -9518,7 +9569,7 @@ var og = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = cp(ce(n, "en"), le);
+		let { get: c, subscribe: l, dispatch: u } = fp(ce(n, "en"), le);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9530,7 +9581,7 @@ var og = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Be(this.store, this.media, {
 			codec: a,
-			scalability: sp(a, d?.encodingInfo.bind(d)),
+			scalability: dp(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9539,24 +9590,24 @@ var og = class {
 		}), this.speakers.hidden = !0, this.sinks = new ke(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new ap(this.store, this.publishing, this.sinks, {
+		})), this.stay = new lp(this.store, this.publishing, this.sinks, {
 			socket: Ae(e),
 			client: "sdk/1",
-			identity: ig(e, s),
+			identity: dg(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, qf), l((e) => {
-			this.draw(e), gp(e.screen === "meeting"), this.emit("change", this);
+		}, Zf), l((e) => {
+			this.draw(e), bp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new dp((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new hp((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9608,7 +9659,7 @@ var og = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return cg(this.store.get());
+		return hg(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9626,7 +9677,7 @@ var og = class {
 		Ee(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = sg(t, n), i = new lp(e, (t) => {
+		let r = mg(t, n), i = new pp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9634,7 +9685,7 @@ var og = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(xe(this.store.get()), sg(e, t))?.track ?? null;
+		return this.find(xe(this.store.get()), mg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9652,7 +9703,7 @@ var og = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", cg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9683,8 +9734,1626 @@ var og = class {
 			track: r
 		};
 	}
-}, sg = (e, t) => t === "screen" ? `${e}/screen` : e, cg = ({ link: e, media: t }) => ({
+}, mg = (e, t) => t === "screen" ? `${e}/screen` : e, hg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
-});
-export { i as Failure, og as Meeting, r as SottoRoom, ag as join };
+}), gg = {
+	400: "bad_request",
+	401: "unauthorized",
+	403: "forbidden",
+	409: "conflict",
+	429: "busy",
+	499: "interrupted",
+	503: "busy"
+}, _g = class {
+	caller;
+	asking;
+	shown = "";
+	refused = "";
+	constructor(e, t, n, r) {
+		this.caller = n, this.asking = new Zh({
+			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
+			protocol: "sotto.kms.v1",
+			id: "requestId",
+			trust: {
+				service: "kms",
+				...e
+			},
+			greet: (e) => this.greet(e),
+			...r ? { connect: r } : {}
+		});
+	}
+	async createKeys(e, t) {
+		return Sg(await this.ask("create", "/keys", {
+			count: e,
+			...t ? { resourceUri: t } : {}
+		}));
+	}
+	async key(e) {
+		return Cg((await this.ask("retrieve", e)).key);
+	}
+	async derivationKey(e) {
+		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
+		return r.fill(0), {
+			resourceUri: n,
+			key: i
+		};
+	}
+	async bindKey(e, t) {
+		return Cg((await this.ask("update", e, { resourceUri: t })).key);
+	}
+	async createResource(e) {
+		let t = await this.ask("create", "/resources", { ...e });
+		return this.whole(t).catch(() => ({
+			...yg(t),
+			more: !0
+		}));
+	}
+	async resource(e) {
+		return this.whole(await this.ask("retrieve", e));
+	}
+	async resourceKeys(e, t = {}) {
+		return Sg(await this.ask("retrieve", `${e}/keys`, t));
+	}
+	async authorize(e, t, n) {
+		return (await this.ask("create", "/authorizations", {
+			resourceUri: e,
+			authIds: t,
+			...n ? { role: n } : {}
+		})).authorizations;
+	}
+	async deauthorize(e) {
+		return String((await this.ask("delete", e)).currentKeyUri);
+	}
+	close() {
+		this.asking.close();
+	}
+	async whole(e) {
+		let t = yg(e), n = [...t.authorizations];
+		for (let { more: r } = e; r && n.length > 0;) {
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = yg(e).authorizations;
+			if (n.push(...a), n.length > bg) throw new i("internal", `more than ${bg} users`);
+			r = e.more && a.length > 0;
+		}
+		return {
+			...t,
+			authorizations: n
+		};
+	}
+	async ask(e, t, n = {}) {
+		let r = await this.caller.token();
+		return this.shown && this.shown !== r && (await this.send({
+			method: "update",
+			uri: "/session",
+			client: {
+				clientId: this.caller.id,
+				credential: { bearer: r }
+			}
+		}).catch(() => this.asking.close()), this.shown = r), this.send({
+			method: e,
+			uri: t,
+			...n
+		});
+	}
+	async send(e) {
+		let t = {
+			requestId: wr(),
+			...e
+		}, n = await this.reach(t);
+		return n.status === 499 ? (this.asking.close(), vg(await this.reach(t))) : vg(n);
+	}
+	async reach(e) {
+		let { refused: t } = this;
+		try {
+			return await this.asking.ask(e, !0);
+		} catch (n) {
+			if (t || !this.refused) throw n;
+			return this.asking.ask(e, !0);
+		}
+	}
+	async greet(e) {
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Sr(n, e.session.binding)), o = await e.ask({
+			requestId: wr(),
+			method: "create",
+			uri: "/session",
+			client: {
+				clientId: t,
+				credential: {
+					bearer: i,
+					jwk: n.jwk,
+					signature: a
+				}
+			}
+		});
+		this.refused = o.status === 401 ? i : "", vg(o), this.shown = i;
+	}
+};
+function vg(e) {
+	let t = Number(e.status);
+	if (t < 400) return e;
+	throw new i(gg[t] ?? "internal", String(e.reason ?? ""));
+}
+var yg = (e) => ({
+	...xg,
+	...e.resource
+}), bg = 5e4, xg = {
+	keyUris: [],
+	authorizations: []
+}, Sg = (e) => Promise.all((e.keys ?? []).map(Cg));
+async function Cg(e) {
+	let { jwk: t, ...n } = e;
+	return {
+		...n,
+		key: t ? await crypto.subtle.importKey("jwk", t, "AES-GCM", !1, ["encrypt", "decrypt"]) : null
+	};
+}
+// src/account/agent.ts
+var wg = {
+	service: "unknown",
+	user: null,
+	device: "",
+	fingerprint: "",
+	ended: "",
+	changed: null
+}, Tg = 1e4, Eg = 3e4, Dg = 6e5, Og = class {
+	with;
+	state = wg;
+	known = null;
+	doubted = null;
+	chosen = null;
+	identity = null;
+	kept = null;
+	kms = null;
+	timer;
+	checked = 0;
+	learning = null;
+	constructor(e) {
+		this.with = e;
+	}
+	async start() {
+		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.look(1e3);
+	}
+	async reload() {
+		await this.loadFingerprint(), this.take(await this.with.vault.get("session") ?? null);
+	}
+	async organisation(e) {
+		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
+	}
+	async signIn(e, t) {
+		let n = await yr(), r = {
+			email: e,
+			password: t,
+			deviceName: this.with.deviceName
+		};
+		await this.begin(await this.request("POST", "/v1/session", {
+			body: r,
+			device: n
+		}), n);
+	}
+	async signUp({ code: e, ...t }) {
+		let n = await yr(), r = {
+			...t,
+			...e ? { code: e } : {},
+			deviceName: this.with.deviceName
+		};
+		try {
+			await this.begin(await this.request("POST", "/v1/accounts", {
+				body: r,
+				device: n,
+				once: !0
+			}), n);
+		} catch (e) {
+			if (a(e).code !== "interrupted") throw e;
+			await this.signIn(t.email, t.password);
+		}
+	}
+	async signOut() {
+		await this.leave("");
+	}
+	async signOutEverywhere() {
+		await this.authorized("DELETE", "/v1/devices").catch((e) => {
+			if (a(e).code !== "unauthorized") throw e;
+		}), await this.end("");
+	}
+	async devices() {
+		return (await this.authorized("GET", "/v1/devices")).devices;
+	}
+	async signOutDevice(e) {
+		await this.authorized("DELETE", `/v1/devices/${encodeURIComponent(e)}`);
+	}
+	async accountName() {
+		if (!this.kept) throw new i("unauthorized");
+		return `${this.kept.grant.user.id}@${this.kept.grant.domain}`;
+	}
+	async findPeople(e) {
+		return (await this.authorized("GET", `/v1/directory?search=${encodeURIComponent(e)}`)).entries ?? [];
+	}
+	async lookUpPeople(e) {
+		return (await this.authorized("POST", "/v1/directory/lookup", { ids: e })).entries ?? [];
+	}
+	async rename(e) {
+		await this.authorized("PUT", "/v1/me", { name: e }), await this.fresh(this.kept?.grant.cloudToken);
+	}
+	async changePassword(e, t) {
+		await this.authorized("PUT", "/v1/me/password", {
+			password: e,
+			newPassword: t
+		});
+	}
+	async resetPassword(e, t, n) {
+		await this.request("PUT", "/v1/password", {
+			body: {
+				email: e,
+				code: t,
+				newPassword: n
+			},
+			device: await yr(),
+			once: !0
+		});
+	}
+	async invite(e) {
+		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await kg(r)).join(".");
+		return `/sign-up#${new URLSearchParams({
+			email: e,
+			code: t,
+			domain: n,
+			root: i
+		}).toString()}`;
+	}
+	async invited(e, t) {
+		let n = await this.learn();
+		if (this.state.changed || n === this.chosen) return;
+		let r = e.split("."), i = await kg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => ug(C(e)))], n) : a.length < n.roots.length && this.trust({
+			domain: n.domain,
+			roots: a
+		});
+	}
+	async authorization(e, t, n = null) {
+		if (!this.kept) return null;
+		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = this.with.origin + t;
+		return {
+			authorization: `DPoP ${r.cloudToken}`,
+			dpop: await Cr(i, {
+				method: e,
+				url: a,
+				token: r.cloudToken,
+				...n?.nonce ? { nonce: n.nonce } : {}
+			})
+		};
+	}
+	async proveLeaf(e) {
+		let { kept: t } = this;
+		return !t?.grant.attestation || Date.now() > t.renewAt + Dg ? null : Dr(t.device, t.grant.attestation, e);
+	}
+	async fetchIssuer(e) {
+		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
+		return ig({
+			known: t ?? await this.learn(),
+			pinned: t !== void 0,
+			expected: e,
+			origin: n,
+			connect: r
+		});
+	}
+	async check() {
+		!this.kept || Date.now() - this.checked < Tg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+	}
+	async active() {
+		let e = Date.now();
+		!this.kept?.grant.idleSeconds || e - this.kept.seen < Eg || await this.keep({
+			...this.kept,
+			seen: e
+		});
+	}
+	async trustChanged() {
+		let { doubted: e } = this;
+		e && (await this.end(""), this.trust(e), this.chosen = e, this.doubted = null, await this.with.vault.put("trust", e), await this.loadFingerprint(), this.show({ changed: null }));
+	}
+	async keys() {
+		return this.kms ??= this.openKms().catch((e) => {
+			throw this.kms = null, e;
+		}), this.kms;
+	}
+	async openKms() {
+		let { grant: e, device: t } = await this.fresh(), { kms: n } = await this.organisation(e.user.email);
+		if (!n) throw new i("no_keys");
+		return new _g(sg(n), this.with.origin, {
+			id: e.device.id,
+			device: t,
+			token: async (e = "") => {
+				let t = (await this.fresh()).grant;
+				return (t.kmsToken === e ? await this.fresh(t.cloudToken) : { grant: t }).grant.kmsToken;
+			}
+		}, this.with.connect);
+	}
+	look(e) {
+		this.learn().catch((t) => {
+			a(t).code !== "no_accounts" && setTimeout(() => this.look(Math.min(2 * e, 6e4)), e);
+		});
+	}
+	learn() {
+		return this.known && this.state.service === "there" ? Promise.resolve(this.known) : (this.learning ??= this.ask().finally(() => {
+			this.learning = null;
+		}), this.learning);
+	}
+	async ask() {
+		let e = await og(this.with.fetch);
+		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
+		this.known || this.trust(e);
+		let t = this.known;
+		return cg(t, e) || await this.doubt(await lg(t), e), this.show({ service: "there" }), t;
+	}
+	async doubt(e, t) {
+		let n = {
+			known: e,
+			offered: await lg(t)
+		};
+		this.doubted = t, this.show({ changed: n });
+	}
+	trust(e) {
+		this.known = e, this.identity?.close(), this.identity = null;
+	}
+	async request(e, t, n = {}) {
+		let r = await this.learn();
+		if (this.state.changed) throw new i("identity_changed");
+		return this.identity ??= new $h(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+	}
+	async authorized(e, t, n) {
+		let r = ({ grant: r, device: i }) => this.request(e, t, {
+			device: i,
+			token: r.cloudToken,
+			...n ? { body: n } : {}
+		}), i = await this.fresh();
+		try {
+			return await r(i);
+		} catch (e) {
+			if (a(e).code !== "unauthorized") throw e;
+			return r(await this.fresh(i.grant.cloudToken));
+		}
+	}
+	async fresh(e = "") {
+		let t = (t) => t && Date.now() < t.renewAt && t.grant.cloudToken !== e;
+		return t(this.kept) ? this.kept : this.with.alone(async () => {
+			let e = await this.with.vault.get("session");
+			if (!e) throw this.take(null), new i("unauthorized");
+			if (t(e)) return this.take(e), e;
+			try {
+				return await this.keep(await this.renewed(e));
+			} catch (e) {
+				throw a(e).code === "unauthorized" && await this.end("revoked"), e;
+			}
+		});
+	}
+	async leave(e) {
+		let { kept: t } = this;
+		if (await this.end(e), !t) return;
+		let n = ({ device: e, grant: t }) => this.request("DELETE", "/v1/session", {
+			device: e,
+			token: t.cloudToken
+		});
+		await n(t).catch(async (e) => {
+			a(e).code === "unauthorized" && await n(await this.renewed(t));
+		}).catch(() => {});
+	}
+	async renewed({ grant: e, device: t, seen: n }) {
+		return Ag(await this.request("POST", "/v1/session/refresh", {
+			body: { refreshToken: e.refreshToken },
+			device: t
+		}), t, n);
+	}
+	async begin(e, t) {
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Ag(e, t, Date.now()));
+	}
+	async keep(e) {
+		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
+	}
+	async end(e) {
+		await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), this.take(null, e), this.with.tell();
+	}
+	take(e, t = "") {
+		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.show({
+			user: e?.grant.user ?? null,
+			device: e?.grant.device.id ?? "",
+			ended: t
+		}), this.plan();
+	}
+	plan() {
+		if (clearTimeout(this.timer), !this.kept) return;
+		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
+		this.timer = setTimeout(() => {
+			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
+				this.timer = setTimeout(() => this.plan(), Tg);
+			});
+		}, Math.max(0, Math.min(e, r) - Date.now()));
+	}
+	async loadFingerprint() {
+		let e = await this.with.vault.get("trust");
+		this.state = {
+			...this.state,
+			fingerprint: e ? await rg(e) : ""
+		};
+	}
+	show(e) {
+		this.state = {
+			...this.state,
+			...e
+		}, this.with.changed(this.state);
+	}
+}, kg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function Ag(e, t, n) {
+	return {
+		grant: e,
+		device: t,
+		seen: n,
+		renewAt: Date.now() + 800 * e.expiresIn
+	};
+}
+// src/account/name.ts
+var jg = [
+	[/Edg(A|iOS)?\//, "Edge"],
+	[/OPR\//, "Opera"],
+	[/Firefox\/|FxiOS\//, "Firefox"],
+	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
+	[/Safari\//, "Safari"]
+], Mg = [
+	[/iPhone/, "iPhone"],
+	[/iPad/, "iPad"],
+	[/Android/, "Android"],
+	[/CrOS/, "ChromeOS"],
+	[/Windows/, "Windows"],
+	[/Mac OS X/, "macOS"],
+	[/Linux/, "Linux"]
+];
+function Ng(e) {
+	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
+	return [t(jg), t(Mg)].filter(Boolean).join(" · ");
+}
+// src/account/vault.ts
+var Pg = "account";
+async function Fg(e = "sotto") {
+	try {
+		let t = indexedDB.open(e, 1);
+		return t.onupgradeneeded = () => t.result.createObjectStore(Pg), Lg(await Ig(t));
+	} catch {
+		return Rg();
+	}
+}
+function Ig(e) {
+	return new Promise((t, n) => {
+		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
+	});
+}
+function Lg(e) {
+	let t = (t) => new Promise((n, r) => {
+		let i = e.transaction(Pg, "readwrite", { durability: "strict" });
+		t(i.objectStore(Pg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}), n = Rg();
+	return {
+		get: async (t) => await n.get(t) ?? Ig(e.transaction(Pg).objectStore(Pg).get(t)),
+		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
+		delete: async (e) => {
+			await n.delete(e), await t((t) => t.delete(e));
+		}
+	};
+}
+function Rg() {
+	let e = {};
+	return {
+		get: async (t) => e[t],
+		put: async (t, n) => {
+			e[t] = n;
+		},
+		delete: async (t) => {
+			delete e[t];
+		}
+	};
+}
+// src/messaging/wire.ts
+var zg = "/api/v1/messaging", Bg = 65536, Vg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Hg = (e) => e.slice(e.lastIndexOf("@") + 1), Ug = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Wg = 3e3, Gg = 5e3, Kg = (e, t) => `${e}/${t}`, qg = class {
+	socket;
+	changed;
+	states = /* @__PURE__ */ new Map();
+	typists = /* @__PURE__ */ new Map();
+	announced = {
+		key: "",
+		at: 0
+	};
+	constructor(e, t) {
+		this.socket = e, this.changed = t, this.setAway(!1);
+	}
+	announceTyping(e, t = 0) {
+		let n = {
+			key: Kg(e, t),
+			at: Date.now()
+		};
+		n.key === this.announced.key && n.at - this.announced.at < Wg || (this.announced = n, this.socket.send({
+			type: "typing",
+			space: e,
+			thread: t
+		}));
+	}
+	listTyping(e, t = 0) {
+		return [...this.typists.get(Kg(e, t))?.keys() ?? []];
+	}
+	setAway(e) {
+		this.socket.sendStanding({
+			type: "presence",
+			state: e ? "away" : "active"
+		});
+	}
+	followPresence(e) {
+		let t = new Set([...new Set(e)].slice(0, 200));
+		for (let e of this.states.keys()) t.has(e) || this.states.delete(e);
+		this.socket.sendStanding({
+			type: "watch",
+			accounts: [...t].sort()
+		});
+	}
+	getPresence(e) {
+		return this.states.get(e);
+	}
+	notePresence(e, t) {
+		this.states.set(e, t), this.changed();
+	}
+	noteTyping(e, t, n, r) {
+		let i = Kg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Gg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+	}
+	reset() {
+		this.states.clear();
+	}
+}, Jg = 3e4, Yg = 4e3, Xg = 6, Zg = /* @__PURE__ */ new Set([
+	"network",
+	"interrupted",
+	"busy",
+	"rate_limited",
+	"unavailable",
+	"internal",
+	"stale_epoch",
+	"use_dpop_nonce"
+]), Qg = (e, t) => a(e).code === t, $g = (e) => Zg.has(a(e).code);
+function e_(e) {
+	return Math.min(200 * 2 ** e, Yg) * (.5 + Math.random() / 2);
+}
+async function t_(e) {
+	for (let t = 0;; t++) try {
+		return await e();
+	} catch (e) {
+		if (!$g(e) || t + 1 === Xg) throw e;
+		await new Promise((e) => setTimeout(e, e_(t)));
+	}
+}
+var n_ = class {
+	backend;
+	nonce = "";
+	constructor(e) {
+		this.backend = e;
+	}
+	call(e, t, n) {
+		return t_(() => this.attempt(e, t, n));
+	}
+	async attempt(e, t, n) {
+		let r = await this.fetch(e, t, n ? {
+			body: JSON.stringify(n),
+			headers: { "content-type": "application/json" }
+		} : {});
+		try {
+			return r.status === 204 ? void 0 : await r.json();
+		} catch (e) {
+			throw new i("network", String(e));
+		}
+	}
+	async fetch(e, t, n, r = null) {
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + zg + t, {
+			signal: AbortSignal.timeout(Jg),
+			...n,
+			method: e,
+			credentials: "omit",
+			headers: {
+				...n.headers,
+				...a
+			}
+		}).catch((e) => {
+			throw new i("network", String(e));
+		});
+		if (o.ok) return o;
+		if (o.status === 401 && !r) return this.fetch(e, t, n, {
+			authorization: a.authorization,
+			nonce: o.headers.get("dpop-nonce") ?? ""
+		});
+		let s = await o.json().catch(() => null), c = o.status === 404 ? "no_messaging" : o.status === 413 ? "too_large" : "network";
+		throw new i(s?.code ?? c, s?.detail ?? `status ${o.status}`);
+	}
+	async authorize(e, t, n) {
+		n && (this.nonce = n.nonce);
+		let r = await this.backend.agent.authorization(e, zg + t, n ?? (this.nonce ? {
+			authorization: "",
+			nonce: this.nonce
+		} : null));
+		if (!r) throw new i("unauthorized");
+		return {
+			authorization: r.authorization ?? "",
+			dpop: r.dpop ?? ""
+		};
+	}
+}, r_ = 200, i_ = 5e3, a_ = class {
+	services;
+	suffix;
+	cache = /* @__PURE__ */ new Map();
+	requested = /* @__PURE__ */ new Set();
+	batch = [];
+	constructor(e) {
+		this.services = e, this.suffix = `@${Hg(e.backend.account)}`;
+	}
+	async find(e) {
+		return this.remember(await t_(() => this.services.backend.agent.findPeople(e)));
+	}
+	async lookUp(...e) {
+		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = [];
+		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await t_(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
+		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
+		return this.services.changed(), n;
+	}
+	get(e) {
+		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), this.cache.get(e);
+	}
+	lookUpBatch() {
+		let { batch: e } = this;
+		this.batch = [], this.lookUp(...e).catch(() => setTimeout(() => {
+			for (let t of e) this.requested.delete(t);
+			this.services.changed();
+		}, i_));
+	}
+	remember(e) {
+		let t = e.map(({ id: e, name: t, email: n }) => ({
+			account: e + this.suffix,
+			name: t,
+			email: n
+		}));
+		for (let e of t) this.cache.set(e.account, e);
+		return t;
+	}
+}, o_ = class {
+	space;
+	transport;
+	report;
+	position;
+	queue = Promise.resolve();
+	constructor(e, t, n, r) {
+		this.space = e, this.position = t, this.transport = n, this.report = r;
+	}
+	refresh(e) {
+		return this.enqueue(async () => {
+			let t = e ?? await this.transport.call("GET", `/spaces/${this.space.id}`);
+			await this.space.update(t), t.version > this.position.version && await this.catchUp();
+		});
+	}
+	receive(e) {
+		return this.enqueue(async () => {
+			e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
+		});
+	}
+	enqueue(e) {
+		let t = this.queue.then(e);
+		return this.queue = t.catch(() => void 0), t;
+	}
+	async catchUp() {
+		let e = /* @__PURE__ */ new Map(), t = {
+			messages: [],
+			version: this.position.version,
+			more: !0
+		};
+		for (; t.more;) {
+			t = await this.transport.call("GET", `/spaces/${this.space.id}/changes?limit=200&after=${t.version}`);
+			for (let n of t.messages) e.set(n.sequence, n);
+		}
+		await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
+	}
+	async apply(e, t) {
+		let n = await this.space.absorb(e), r = this.position.sequence;
+		this.position = {
+			version: t,
+			sequence: Math.max(r, n.at(-1)?.sequence ?? 0)
+		};
+		for (let e of n) this.report(e, e.sequence > r);
+	}
+}, s_ = "sotto messaging 1", c_ = 128, l_ = 12, u_ = 16;
+function d_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+	return y(...[
+		s_,
+		e,
+		t,
+		n,
+		r,
+		i
+	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
+}
+function f_(e) {
+	let t = {
+		name: "HKDF",
+		hash: "SHA-256",
+		salt: /* @__PURE__ */ new Uint8Array(),
+		info: v(`${s_} content`)
+	};
+	return crypto.subtle.deriveKey(t, e, {
+		name: "AES-GCM",
+		length: 256
+	}, !1, ["encrypt", "decrypt"]);
+}
+function p_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / c_) * c_).fill(32);
+	return n.set(t), n;
+}
+function m_(e) {
+	return l_ + p_(e).length + u_;
+}
+async function h_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(l_)), i = await crypto.subtle.encrypt({
+		name: "AES-GCM",
+		iv: r,
+		additionalData: d_(t)
+	}, e, p_(n));
+	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
+}
+async function g_(e, t, n) {
+	try {
+		let r = C(n), i = {
+			name: "AES-GCM",
+			iv: r.subarray(0, l_),
+			additionalData: d_(t)
+		}, a = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(i, e, r.subarray(l_))));
+		return typeof a == "object" && !Array.isArray(a) ? a : null;
+	} catch {
+		return null;
+	}
+}
+// src/messaging/message.ts
+var __ = 32, v_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function y_(e) {
+	let { text: t = "", mentions: n, meeting: r } = e ?? {};
+	return !e || typeof t != "string" ? null : {
+		text: t,
+		mentions: v_(n),
+		...typeof r == "string" && r ? { meeting: r } : {}
+	};
+}
+function b_(e) {
+	if (m_(e) > 65536) throw new i("too_large", `a message has at most ${Bg} bytes of ciphertext`);
+	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
+}
+function x_(e) {
+	return {
+		purpose: "reactions",
+		message: `${e.sender}/${e.id}`
+	};
+}
+async function S_(e, t, n) {
+	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
+		purpose: "message",
+		resource: t,
+		sender: s,
+		message: a,
+		thread: c,
+		revision: u
+	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
+		account: r.sender,
+		emoji: v_((await e.open({
+			...x_(n),
+			resource: t,
+			sender: r.sender
+		}, r.content))?.emoji)
+	})))]), m = /* @__PURE__ */ new Map();
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= __ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = y_(f), g = !!n.deletedBy;
+	return {
+		sequence: r,
+		version: i,
+		id: a,
+		kind: o,
+		sender: s,
+		thread: c,
+		replies: l,
+		revision: u,
+		accounts: d,
+		content: h,
+		reactions: m,
+		deleted: g,
+		created: new Date(n.created),
+		unreadable: o === "text" && !g && !h
+	};
+}
+// src/messaging/outbox.ts
+var C_ = /* @__PURE__ */ new Set([
+	"unauthorized",
+	"identity_changed",
+	"sealed",
+	"no_messaging"
+]), w_ = class {
+	store;
+	submit;
+	changed;
+	sending = /* @__PURE__ */ new Set();
+	backoffs = /* @__PURE__ */ new Map();
+	stored = [];
+	closed = !1;
+	constructor(e, t, n) {
+		this.store = e, this.submit = t, this.changed = n;
+	}
+	get entries() {
+		return this.stored;
+	}
+	async retry(e) {
+		this.adopt(await this.store.setError(e, ""));
+	}
+	async discard(e) {
+		this.adopt(await this.store.remove(e));
+	}
+	async add(e) {
+		this.adopt(await this.store.add(e));
+	}
+	async flush() {
+		this.cancelBackoffs(), this.adopt(await this.store.list());
+	}
+	close() {
+		this.closed = !0, this.cancelBackoffs();
+	}
+	cancelBackoffs() {
+		for (let { timer: e } of this.backoffs.values()) clearTimeout(e ?? void 0);
+		this.backoffs.clear();
+	}
+	adopt(e) {
+		this.stored = e, this.changed(), this.sendOldest();
+	}
+	sendOldest() {
+		for (let e of this.stored) this.closed || e.error || this.sending.has(e.space) || this.backoffs.get(e.space)?.timer || this.send(e);
+	}
+	async send(e) {
+		let { id: t, space: n } = e;
+		this.sending.add(n);
+		let r = null;
+		try {
+			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
+				let { code: n } = a(e);
+				if ($g(e) || C_.has(n)) throw e;
+				return this.store.setError(t, n);
+			}), this.backoffs.delete(n);
+		} catch {
+			this.backOff(n);
+		}
+		this.sending.delete(n), r && this.adopt(r);
+	}
+	backOff(e) {
+		if (this.closed) return;
+		let t = this.backoffs.get(e) ?? {
+			failures: 0,
+			timer: null
+		};
+		this.backoffs.set(e, t), t.timer = setTimeout(() => {
+			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
+		}, e_(t.failures++));
+	}
+}, T_ = "/events", E_ = 2e4, D_ = 3e4, O_ = class {
+	url;
+	transport;
+	listener;
+	standing = /* @__PURE__ */ new Map();
+	socket = null;
+	timer;
+	authorization = "";
+	failures = 0;
+	ready = !1;
+	constructor(e, t, n) {
+		this.url = e.replace(/^http/, "ws") + zg + T_, this.transport = t, this.listener = n;
+	}
+	get connected() {
+		return this.ready;
+	}
+	connect() {
+		this.close();
+		let e = new WebSocket(this.url, "sotto.messaging.v1");
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(E_, () => this.reconnectLater());
+	}
+	send(e) {
+		this.ready && this.socket?.send(JSON.stringify(e));
+	}
+	sendStanding(e) {
+		JSON.stringify(this.standing.get(e.type)) !== JSON.stringify(e) && (this.standing.set(e.type, e), this.send(e));
+	}
+	close() {
+		clearTimeout(this.timer);
+		let { socket: e } = this;
+		this.socket = null, this.ready = !1, e && (e.onopen = e.onclose = e.onmessage = null, e.close());
+	}
+	schedule(e, t) {
+		clearTimeout(this.timer), this.timer = setTimeout(t, e);
+	}
+	reconnectLater() {
+		this.close(), this.schedule(e_(this.failures++), () => this.connect()), this.listener.disconnected();
+	}
+	async authenticate(e) {
+		let { socket: t } = this;
+		this.schedule(E_, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", T_, e).catch(() => null);
+		if (t === this.socket) {
+			if (!n) return this.reconnectLater();
+			this.authorization = n.authorization, t?.send(JSON.stringify({
+				type: "authenticate",
+				authorization: n.authorization,
+				proof: n.dpop
+			}));
+		}
+	}
+	handleEvent(e) {
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(e_(this.failures++), () => void this.authenticate({
+			authorization: this.authorization,
+			nonce: e.nonce ?? ""
+		}));
+		if (e.type !== "ready") return this.listener.received(e);
+		if (this.failures = 0, this.schedule(D_, () => void this.authenticate(null)), !this.ready) {
+			this.ready = !0;
+			for (let e of this.standing.values()) this.send(e);
+			this.listener.connected();
+		}
+	}
+}, k_ = 1e4;
+function A_({ authId: e }, t) {
+	return e.includes("@") ? e : `${e}@${t.domain}`;
+}
+var j_ = class {
+	services;
+	space;
+	current = null;
+	constructor(e, t) {
+		this.services = e, this.space = t;
+	}
+	prepare(e, t, n) {
+		let { keyring: r, account: i } = this.services.backend, a;
+		return async () => {
+			let { uri: o, epoch: s } = await this.fetchSendingKey();
+			a?.key !== o && (a = await r.seal({
+				...e,
+				resource: Ug(this.space),
+				key: o,
+				sender: i
+			}, t));
+			try {
+				return await n(a, s);
+			} catch (e) {
+				throw Qg(e, "stale_epoch") && this.forgetKey(), e;
+			}
+		};
+	}
+	forgetKey() {
+		this.current = null;
+	}
+	async fetchSendingKey() {
+		let e = Date.now();
+		if (this.current && Math.abs(e - this.current.fetchedAt) < k_) return this.current;
+		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Ug(t));
+		if (t.peer && o.some((e) => ![t.peer, r.account].includes(A_(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		return this.current = {
+			uri: s,
+			epoch: a,
+			fetchedAt: e
+		}, this.current;
+	}
+}, M_ = class {
+	services;
+	space;
+	writer;
+	path;
+	positions = /* @__PURE__ */ new Map();
+	listed = null;
+	requests = 0;
+	constructor(e, t, n) {
+		this.services = e, this.space = t, this.writer = n, this.path = `/spaces/${t.id}/members`;
+	}
+	get current() {
+		return this.listed?.map((e) => ({
+			...e,
+			read: this.positions.get(e.account) ?? 0
+		})) ?? null;
+	}
+	async list() {
+		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
+			account: A_(e, this.space),
+			role: e.role
+		}));
+		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
+		let r = n.map(({ account: e, role: t }) => ({
+			account: e,
+			moderator: t === "moderator"
+		}));
+		return e !== this.requests && this.listed || (this.listed = r), this.services.changed(), await this.repair(t, n), r.map((e) => ({
+			...e,
+			read: this.positions.get(e.account) ?? 0
+		}));
+	}
+	add(...e) {
+		return this.authorize("participant", e);
+	}
+	promote(...e) {
+		return this.authorize("moderator", e);
+	}
+	async remove(e) {
+		this.checkGroup();
+		let t = e === this.services.backend.account, n = (e) => (n) => {
+			if (!t || !Qg(n, e)) throw n;
+		};
+		t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden")), await this.change({ remove: [e] }).catch(n("not_found"));
+	}
+	noteRead(e, t) {
+		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
+	}
+	checkGroup() {
+		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
+	}
+	async fetchAuthorizations() {
+		return (await t_(() => this.services.backend.kms.resource(Ug(this.space)))).authorizations;
+	}
+	async repair({ epoch: e, members: t }, n) {
+		let r = new Map(t.map((e) => [e.account, e.role])), i = new Set(n.map((e) => e.account)), a = [...r.keys()].filter((e) => !i.has(e)), o = n.filter(({ account: e, role: t }) => !r.has(e) || t === "moderator" && r.get(e) !== t);
+		a.length + o.length !== 0 && await this.services.transport.attempt("PATCH", this.path, a.length > 0 ? {
+			epoch: e,
+			remove: a
+		} : {
+			epoch: e,
+			add: o
+		}).catch(() => void 0);
+	}
+	async authorize(e, t) {
+		this.checkGroup();
+		let n = new Set((await this.fetchAuthorizations()).map((e) => A_(e, this.space)));
+		await t_(() => this.services.backend.kms.authorize(Ug(this.space), t, e));
+		try {
+			await this.change({ add: t.map((t) => ({
+				account: t,
+				role: e
+			})) });
+		} catch (e) {
+			if (!$g(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			throw e;
+		}
+	}
+	async deauthorize(e) {
+		let { kms: t } = this.services.backend;
+		await t_(async () => {
+			let n = (await t.resource(Ug(this.space))).authorizations.find((t) => A_(t, this.space) === e);
+			n && await t.deauthorize(n.uri);
+		});
+	}
+	change(e) {
+		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
+	}
+	async appointSuccessor() {
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account);
+		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
+	}
+}, N_ = class {
+	fetchPage;
+	changed;
+	bySequence = /* @__PURE__ */ new Map();
+	floor = Infinity;
+	sorted = null;
+	loading = null;
+	constructor(e, t) {
+		this.fetchPage = e, this.changed = t;
+	}
+	get messages() {
+		return this.sorted ??= [...this.bySequence.values()].filter((e) => e.sequence >= this.floor).sort((e, t) => e.sequence - t.sequence), this.sorted;
+	}
+	get loaded() {
+		return this.floor !== Infinity;
+	}
+	get more() {
+		return this.floor > 0;
+	}
+	loadOlder() {
+		return this.more ? (this.loading ??= this.loadPage().finally(() => {
+			this.loading = null;
+		}), this.loading) : Promise.resolve();
+	}
+	find(e) {
+		return this.bySequence.get(e);
+	}
+	merge(e) {
+		(this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
+	}
+	async loadPage() {
+		let { messages: e, more: t } = await this.fetchPage(this.loaded ? this.floor : 0);
+		for (let t of e) this.merge(t);
+		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
+	}
+}, P_ = class {
+	id;
+	resource;
+	members;
+	services;
+	writer;
+	path;
+	peer;
+	timelines = /* @__PURE__ */ new Map();
+	state;
+	title = {
+		data: "",
+		text: ""
+	};
+	constructor(e, t) {
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Ug(t), this.path = `/spaces/${t.id}`, this.writer = new j_(e, t), this.members = new M_(e, t, this.writer);
+	}
+	get info() {
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, read: s, mentioned: c, notify: l, updated: u } } = this;
+		return {
+			title: t ?? "",
+			titleUnreadable: t === null,
+			peer: e,
+			moderated: n,
+			moderator: r === "moderator" && !e,
+			external: i,
+			members: a,
+			sequence: o,
+			read: s,
+			unread: Math.max(0, o - s),
+			mentioned: c > s,
+			notify: l,
+			updated: new Date(u)
+		};
+	}
+	timeline(e = 0) {
+		let t = this.timelines.get(e) ?? new N_((t) => this.history({
+			thread: e,
+			before: t
+		}), this.services.changed);
+		return this.timelines.set(e, t), t;
+	}
+	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
+		let i = await this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`);
+		return {
+			messages: await this.absorb(i.messages),
+			more: i.more
+		};
+	}
+	async fetchMessage(e) {
+		return this.absorbOne(await this.services.transport.call("GET", `${this.path}/messages/${e}`));
+	}
+	async edit(e, t) {
+		b_(t);
+		let n = e.revision + 1;
+		return this.absorbOne(await t_(this.writer.prepare({
+			purpose: "message",
+			message: e.id,
+			thread: e.thread,
+			revision: n
+		}, t, (r, i) => this.services.transport.attempt("PUT", `${this.path}/messages/${e.sequence}`, {
+			epoch: i,
+			revision: n,
+			content: r,
+			mentions: t.mentions
+		}))));
+	}
+	async delete(e) {
+		return this.absorbOne(await this.services.transport.call("DELETE", `${this.path}/messages/${e.sequence}`));
+	}
+	async react(e, ...t) {
+		let n = (t, n = 0) => this.services.transport.attempt("PUT", `${this.path}/messages/${e.sequence}/reactions`, {
+			epoch: n,
+			content: t
+		});
+		return this.absorbOne(await t_(t.length === 0 ? n : this.writer.prepare(x_(e), { emoji: t }, n)));
+	}
+	setTitle(e) {
+		return t_(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
+			epoch: t,
+			content: e
+		})));
+	}
+	async markRead(e = this.state.sequence) {
+		e <= this.state.read || (await this.services.transport.call("PATCH", `${this.path}/settings`, { read: e }), this.noteRead(this.services.backend.account, e));
+	}
+	async setNotify(e) {
+		await this.services.transport.call("PATCH", `${this.path}/settings`, { notify: e }), this.state = {
+			...this.state,
+			notify: e
+		}, this.services.changed();
+	}
+	async submit({ id: e, thread: t, content: n }) {
+		return this.absorbOne(await this.writer.prepare({
+			purpose: "message",
+			message: e,
+			thread: t
+		}, n, (r, i) => this.services.transport.attempt("POST", `${this.path}/messages`, {
+			id: e,
+			epoch: i,
+			thread: t,
+			content: r,
+			mentions: n.mentions
+		}))());
+	}
+	async update(e) {
+		let t = this.state;
+		if (e.epoch < t.epoch) return;
+		this.state = {
+			...e,
+			sequence: Math.max(e.sequence, t.sequence),
+			read: Math.max(e.read, t.read),
+			mentioned: Math.max(e.mentioned, t.mentioned)
+		}, e.epoch !== t.epoch && this.writer.forgetKey();
+		let { title: n } = e;
+		if (!n) this.title = {
+			data: "",
+			text: ""
+		};
+		else if (n.content.data !== this.title.data) {
+			let e = (await this.services.backend.keyring.open({
+				purpose: "title",
+				resource: this.resource,
+				sender: n.sender
+			}, n.content))?.text;
+			this.title = {
+				data: n.content.data,
+				text: typeof e == "string" ? e : null
+			};
+		}
+		this.services.changed();
+	}
+	async absorb(e) {
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => t_(() => S_(t, this.resource, e))));
+		for (let e of r) {
+			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
+			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
+				...this.state,
+				sequence: t,
+				updated: o.toJSON()
+			}), i === "text" && a.includes(n) && (this.state = {
+				...this.state,
+				mentioned: Math.max(this.state.mentioned, t)
+			}), this.noteRead(r, t);
+		}
+		return r;
+	}
+	noteRead(e, t) {
+		this.members.noteRead(e, t), e === this.services.backend.account && t > this.state.read && (this.state = {
+			...this.state,
+			read: t
+		}), this.services.changed();
+	}
+	async absorbOne(e) {
+		return (await this.absorb([e]))[0];
+	}
+}, F_ = (e) => e.map((e) => ({
+	account: e,
+	role: "participant"
+})), I_ = class e {
+	account;
+	directory;
+	outbox;
+	activity;
+	services;
+	socket;
+	followers = /* @__PURE__ */ new Map();
+	listeners = {
+		change: /* @__PURE__ */ new Set(),
+		message: /* @__PURE__ */ new Set(),
+		left: /* @__PURE__ */ new Set()
+	};
+	resyncTimer;
+	resyncFailures = 0;
+	changePending = !1;
+	started = !1;
+	closed = !1;
+	constructor(e) {
+		let t = () => this.scheduleChange();
+		this.account = e.account, this.services = {
+			backend: e,
+			transport: new n_(e),
+			changed: t
+		}, this.directory = new a_(this.services), this.outbox = new w_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new O_(e.origin, this.services.transport, {
+			connected: () => this.resync(),
+			disconnected: () => {
+				this.activity.reset(), t();
+			},
+			received: (e) => this.handleEvent(e)
+		}), this.activity = new qg(this.socket, t);
+	}
+	static async start(t) {
+		let n = new e(t);
+		return await n.listSpaces(), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
+	}
+	get spaces() {
+		return [...this.followers.values()].map(({ space: e }) => ({
+			space: e,
+			at: e.info.updated.getTime()
+		})).sort((e, t) => t.at - e.at).map(({ space: e }) => e);
+	}
+	get connected() {
+		return this.socket.connected;
+	}
+	on(e, t) {
+		return this.listeners[e].add(t), () => void this.listeners[e].delete(t);
+	}
+	getSpace(e) {
+		return this.followers.get(e)?.space;
+	}
+	async createGroup({ title: e, members: t, moderated: n = !1 }) {
+		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await t_(() => r.createResource({
+			authIds: t,
+			moderated: n,
+			count: 1
+		})), s = await t_(() => i.seal({
+			purpose: "title",
+			resource: a,
+			key: o,
+			sender: this.account
+		}, { text: e }));
+		return this.register({
+			id: a.slice(-36),
+			kind: "group",
+			moderated: n,
+			title: s,
+			members: F_(t)
+		});
+	}
+	async openDirect(e) {
+		let t = this.spaces.find((t) => t.info.peer === e);
+		if (t) return t;
+		let { uri: n } = await t_(() => this.services.backend.kms.createResource({
+			authIds: [e],
+			moderated: !0,
+			count: 1
+		}));
+		return this.register({
+			id: n.slice(-36),
+			kind: "direct",
+			members: F_([e])
+		});
+	}
+	async send(e, { thread: t = 0, ...n }) {
+		b_(n);
+		let r = wr();
+		return await this.outbox.add({
+			id: r,
+			space: e.id,
+			thread: t,
+			content: n,
+			error: ""
+		}), r;
+	}
+	reconnect() {
+		this.closed || (this.socket.connect(), this.scheduleChange());
+	}
+	close() {
+		this.closed = !0, clearTimeout(this.resyncTimer), this.socket.close(), this.outbox.close();
+	}
+	async signOut() {
+		this.close(), await this.services.backend.agent.signOut();
+	}
+	emit(e, ...t) {
+		if (!this.closed) for (let n of [...this.listeners[e]]) try {
+			n(...t);
+		} catch (e) {
+			reportError(e);
+		}
+	}
+	scheduleChange() {
+		this.changePending || (this.changePending = !0, queueMicrotask(() => {
+			this.changePending = !1, this.emit("change");
+		}));
+	}
+	async register(e) {
+		let t = await this.services.transport.call("POST", "/spaces", e);
+		if (!(e.kind === "group" ? t.id === e.id : t.peer === e.members[0]?.account)) throw new i("sealed", "the appliance returned another space");
+		let n = this.follow(t);
+		return await n.refresh(t), n.space;
+	}
+	async fetchSpace(e) {
+		let t = this.getSpace(e);
+		if (t) return t;
+		let n = await this.services.transport.call("GET", `/spaces/${encodeURIComponent(e)}`), r = this.follow({
+			...n,
+			id: e
+		});
+		return await r.refresh(n), r.space;
+	}
+	follow(e) {
+		let t = this.followers.get(e.id);
+		if (t) return t;
+		if (!Vg(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new P_(this.services, e), r = new o_(n, this.started ? {
+			version: e.joinedVersion,
+			sequence: e.joinedSequence
+		} : {
+			version: e.version,
+			sequence: e.sequence
+		}, this.services.transport, (e, t) => {
+			t && this.activity.noteTyping(n.id, e.thread, e.sender, !1), this.emit("message", n, e, t);
+		});
+		return this.followers.set(e.id, r), r;
+	}
+	drop(e) {
+		let t = this.getSpace(e);
+		t && (this.followers.delete(e), this.emit("left", t), this.scheduleChange());
+	}
+	async listSpaces() {
+		let e = new Set(this.followers.keys()), t = [];
+		for (let e = !0; e;) {
+			let n = await this.services.transport.call("GET", `/spaces?limit=200&after=${t.at(-1)?.id ?? ""}`);
+			t.push(...n.spaces), e = n.more && n.spaces.length > 0;
+		}
+		for (let { id: n } of t) e.delete(n);
+		for (let t of e) this.drop(t);
+		await Promise.all(t.map((e) => this.guard(e.id, this.refreshSpace(this.follow(e), e))));
+	}
+	async refreshSpace(e, t) {
+		await e.refresh(t), e.space.members.current && await e.space.members.list();
+	}
+	resync() {
+		clearTimeout(this.resyncTimer), this.resyncTimer = void 0, this.scheduleChange(), Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {
+			this.resyncTimer === void 0 && (this.resyncFailures = 0);
+		}, () => this.resyncLater());
+	}
+	resyncLater() {
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), e_(this.resyncFailures++)));
+	}
+	guard(e, t) {
+		return t.catch((t) => {
+			Qg(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+		});
+	}
+	handleEvent(e) {
+		switch (e.type) {
+			case "resync": return this.resync();
+			case "presence": return this.activity.notePresence(e.account, e.state);
+			case "typing": return this.activity.noteTyping(e.space, e.thread ?? 0, e.account, !0);
+			case "read": return this.getSpace(e.space)?.noteRead(e.account, e.sequence);
+			case "space":
+			case "message": {
+				let t = this.followers.get(e.space), n = t ? e.type === "message" ? t.receive(e.message) : this.refreshSpace(t) : this.fetchSpace(e.space);
+				this.guard(e.space, n);
+			}
+		}
+	}
+}, L_ = 4096, R_ = class {
+	connect;
+	caches = /* @__PURE__ */ new WeakMap();
+	constructor(e) {
+		this.connect = e;
+	}
+	async seal(e, t) {
+		let n = await this.findKey(e);
+		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
+		return {
+			key: e.key,
+			data: await h_(n, e, t)
+		};
+	}
+	async open(e, t) {
+		let n = {
+			...e,
+			key: t.key
+		}, r = await this.findKey(n);
+		return r && g_(r, n, t.data);
+	}
+	async findKey({ key: e, resource: t }) {
+		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
+		if (!n || !t.startsWith(n)) return null;
+		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
+		this.caches.set(r, i);
+		let o = i.get(e);
+		o || (i.size >= L_ && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+			resource: e,
+			key: await f_(t)
+		})), i.set(e, o));
+		try {
+			let e = await o;
+			return e.resource === t ? e.key : null;
+		} catch (t) {
+			if (i.delete(e), ["forbidden", "bad_request"].includes(a(t).code)) return null;
+			throw t;
+		}
+	}
+}, z_ = class {
+	vault;
+	lock;
+	constructor(e, t) {
+		this.vault = e, this.lock = t;
+	}
+	list() {
+		return this.lock(async () => this.read(await this.readDevice()));
+	}
+	add(e) {
+		return this.modify((t) => {
+			if (t.some(({ id: t }) => t === e.id)) return t;
+			if (t.length >= 200) throw new i("outbox_full");
+			return [...t, e];
+		});
+	}
+	setError(e, t) {
+		return this.modify((n) => n.map((n) => n.id === e ? {
+			...n,
+			error: t
+		} : n));
+	}
+	remove(e) {
+		return this.modify((t) => t.filter((t) => t.id !== e));
+	}
+	async readDevice() {
+		let e = await this.vault.get("session");
+		if (!e) throw new i("unauthorized");
+		return e.grant.device.id;
+	}
+	async read(e) {
+		let t = await this.vault.get("outbox");
+		if (t?.device !== e) return [];
+		let n = await crypto.subtle.decrypt({
+			name: "AES-GCM",
+			iv: t.iv
+		}, t.key, t.data);
+		return JSON.parse(new TextDecoder().decode(n));
+	}
+	modify(e) {
+		return this.lock(async () => {
+			let t = await this.readDevice(), n = e(await this.read(t));
+			if (n.length === 0) return await this.vault.delete("outbox"), n;
+			let r = await crypto.subtle.generateKey({
+				name: "AES-GCM",
+				length: 256
+			}, !1, ["encrypt", "decrypt"]), i = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
+			return await this.vault.put("outbox", {
+				device: t,
+				key: r,
+				iv: i,
+				data: await crypto.subtle.encrypt({
+					name: "AES-GCM",
+					iv: i
+				}, r, v(JSON.stringify(n)))
+			}), n;
+		});
+	}
+};
+// sdk/src/messaging.ts
+async function B_({ server: e, credentials: t, identityFingerprint: n }) {
+	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Fg(a);
+	if (n) {
+		let e = await c.get("trust") ?? await og(s);
+		if (!e) throw new i("no_accounts");
+		await c.put("trust", await ag(e, n));
+	}
+	let l = new BroadcastChannel(a), u = {
+		state: wg,
+		device: "",
+		client: null
+	}, d = new Og({
+		origin: r,
+		vault: c,
+		deviceName: Ng(navigator.userAgent),
+		fetch: s,
+		alone: o("account"),
+		tell: () => l.postMessage(""),
+		changed(e) {
+			u.state = e, e.device !== u.device && u.client?.close();
+		}
+	});
+	if (await d.start(), l.onmessage = () => void d.reload(), await d.check(), !u.state.user) {
+		let { email: e, password: n } = await t();
+		await d.signIn(e, n);
+	}
+	u.device = u.state.device;
+	let f = await I_.start({
+		origin: r,
+		agent: d,
+		account: await d.accountName(),
+		keyring: new R_(() => d.keys()),
+		outbox: new z_(c, o("outbox")),
+		kms: {
+			resource: async (e) => (await d.keys()).resource(e),
+			createResource: async (e) => (await d.keys()).createResource(e),
+			authorize: async (...e) => (await d.keys()).authorize(...e),
+			deauthorize: async (e) => (await d.keys()).deauthorize(e)
+		}
+	});
+	u.client = f, addEventListener("online", () => f.reconnect());
+	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
+	return f;
+}
+export { i as Failure, pg as Meeting, r as SottoRoom, B_ as connectMessaging, fg as join };

@@ -3,7 +3,7 @@
  *
  * {@link join} returns a {@link Meeting} for a custom interface: participants, video, devices and
  * the whole signaling protocol. {@link SottoRoom} (`<sotto-room>`) is the complete meeting
- * interface as a custom element.
+ * interface as a custom element. {@link connectMessaging} returns a client of encrypted spaces.
  *
  * @packageDocumentation
  */
@@ -11,6 +11,18 @@
 export { SottoRoom } from './element';
 export { Meeting, join } from './meeting';
 export type { Connection, Events, JoinOptions, Picture } from './meeting';
+export { connectMessaging } from './messaging';
+export type { MessagingOptions } from './messaging';
+export type { Activity } from '../../src/messaging/activity';
+export type { Draft, MessagingClient, MessagingEvents, NewGroup } from '../../src/messaging/client';
+export type { Directory, Person } from '../../src/messaging/directory';
+export type { Member, Members } from '../../src/messaging/members';
+export type { Content, Message } from '../../src/messaging/message';
+export type { Outbox } from '../../src/messaging/outbox';
+export type { OutboxEntry } from '../../src/messaging/outboxstore';
+export type { PageRequest, Space, SpaceInfo } from '../../src/messaging/space';
+export type { Page, Timeline } from '../../src/messaging/timeline';
+export type { Notify, Presence } from '../../src/messaging/wire';
 export { Failure } from '../../src/api';
 export type { Alarm, AlarmKind, EncryptionMode, EncryptionStatus, GroupMember, MemberIdentity, MembershipChange } from '../../src/e2ee/status';
 export type { IdentityService } from '../../src/account/issuer';

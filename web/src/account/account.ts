@@ -57,8 +57,9 @@ export class Account {
     void this.do.active();
   }
 
-  private remote<T, K extends keyof T>(of: Question['of']): Remote<T, K> {
-    return new Proxy({}, { get: (_, method) => (...args: unknown[]) => this.ask(of, method as Question['method'], args) }) as Remote<T, K>;
+  /** The methods of one of the worker's services. */
+  remote<T, K extends keyof T>(of: Question['of']): Remote<T, K> {
+    return new Proxy({}, { get: (_, method) => (...args: unknown[]) => this.ask(of, String(method), args) }) as Remote<T, K>;
   }
 
   private ask(of: Question['of'], method: Question['method'], args: readonly unknown[]): Promise<unknown> {

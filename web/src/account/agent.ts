@@ -10,7 +10,7 @@ import { base64url, fromBase64, sha256 } from './bytes';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Identity } from './identity';
-import type { Grant, Organisation, Request, SignedIn, User } from './identity';
+import type { DirectoryEntry, Grant, Organisation, Request, SignedIn, User } from './identity';
 import { fetchIssuer, fingerprintOf } from './issuer';
 import type { Issuer } from './issuer';
 import { Kms } from './kms';
@@ -134,6 +134,20 @@ export class Agent {
 
   async signOutDevice(id: string): Promise<void> {
     await this.authorized('DELETE', `/v1/devices/${encodeURIComponent(id)}`);
+  }
+
+  /** The signed-in account as the KMS and the messaging API name it. */
+  async accountName(): Promise<string> {
+    if (!this.kept) throw new Failure('unauthorized');
+    return `${this.kept.grant.user.id}@${this.kept.grant.domain}`;
+  }
+
+  async findPeople(text: string): Promise<readonly DirectoryEntry[]> {
+    return (await this.authorized<{ entries: DirectoryEntry[] | null }>('GET', `/v1/directory?search=${encodeURIComponent(text)}`)).entries ?? [];
+  }
+
+  async lookUpPeople(ids: readonly string[]): Promise<readonly DirectoryEntry[]> {
+    return (await this.authorized<{ entries: DirectoryEntry[] | null }>('POST', '/v1/directory/lookup', { ids })).entries ?? [];
   }
 
   async rename(name: string): Promise<void> {
@@ -355,6 +369,7 @@ export class Agent {
 
   private async end(why: AccountState['ended']): Promise<void> {
     await this.with.vault.delete('session');
+    await this.with.vault.delete('outbox');
     this.take(null, why);
     this.with.tell();
   }

@@ -10,6 +10,8 @@ import type { Known } from './trust';
 
 export interface User { readonly id: string; readonly name: string; readonly email: string; readonly roles: readonly string[] }
 
+export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string }
+
 /** What sign-up, sign-in and refresh answer. */
 export interface Grant {
   kmsToken: string;

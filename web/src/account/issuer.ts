@@ -66,7 +66,7 @@ export async function fetchIssuer({ known, pinned, expected, origin, connect }: 
 }
 
 // The server may offer a root of its own beside the right one.
-async function keepExpectedRoots(known: Known, expected: string): Promise<Known> {
+export async function keepExpectedRoots(known: Known, expected: string): Promise<Known> {
   const offered = await rootFingerprints(known);
   const roots = known.roots.filter((_, i) => expected.split('.').includes(offered[i]!));
   if (roots.length === 0) throw new Failure('identity_changed', 'the identity service does not have the expected fingerprint');

@@ -2,7 +2,7 @@
 // as CryptoKeys that encrypt and decrypt and cannot be read.
 
 import { Failure } from '../api';
-import { base64url } from './bytes';
+import { base64url, fromBase64 } from './bytes';
 import { random, signSession } from './device';
 import type { Device } from './device';
 import { Asking } from './line';
@@ -69,6 +69,15 @@ export class Kms {
 
   async key(uri: string): Promise<Key> {
     return key((await this.ask('retrieve', uri))['key']);
+  }
+
+  /** A key for HKDF, and the resource that it is bound to. */
+  async derivationKey(uri: string): Promise<{ resourceUri: string; key: CryptoKey }> {
+    const { jwk, resourceUri = '' } = (await this.ask('retrieve', uri))['key'] as { jwk: JsonWebKey; resourceUri?: string };
+    const material = fromBase64(jwk.k ?? '');
+    const key = await crypto.subtle.importKey('raw', material, 'HKDF', false, ['deriveKey']);
+    material.fill(0);
+    return { resourceUri, key };
   }
 
   /** Binds a key that this user has made; it becomes the current one. */

@@ -1,6 +1,7 @@
 // What this browser keeps of an account, in IndexedDB: there alone can keys be
 // kept that nobody can read.
 
+import type { StoredOutbox } from '../messaging/outboxstore';
 import type { Device } from './device';
 import type { Known } from './trust';
 import type { Kept } from './agent';
@@ -9,6 +10,7 @@ export interface Contents {
   device: Device;
   trust: Known;
   session: Kept;
+  outbox: StoredOutbox;
 }
 
 export interface Vault {
@@ -20,9 +22,9 @@ export interface Vault {
 const store = 'account';
 
 /** The vault of this origin. Without IndexedDB, as in some private windows, it lasts as long as the page. */
-export async function openVault(): Promise<Vault> {
+export async function openVault(database = 'sotto'): Promise<Vault> {
   try {
-    const request = indexedDB.open('sotto', 1);
+    const request = indexedDB.open(database, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(store);
     return stored(await settled(request));
   } catch {

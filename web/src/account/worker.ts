@@ -1,7 +1,9 @@
-// The worker in which keys and tokens live. A message is a call of the Agent or of
-// the client of the key service; answers and the state go back.
+// The worker that holds keys and tokens. A message calls the Agent, the KMS client, or the keyring
+// or outbox of messaging; results and the account state go back.
 
-import { failureOf } from '../api';
+import { Failure, failureOf } from '../api';
+import { Keyring } from '../messaging/keyring';
+import { OutboxStore } from '../messaging/outboxstore';
 import { Agent } from './agent';
 import type { AccountState } from './agent';
 import type { Kms } from './kms';
@@ -10,9 +12,9 @@ import { openVault } from './vault';
 
 type Method<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof T];
 export type AgentCall = Exclude<Method<Agent>, 'start' | 'reload' | 'keys'>;
-export type KmsCall = Method<Kms>;
+export type KmsCall = Exclude<Method<Kms>, 'derivationKey'>;
 
-export interface Question { id: number; of: 'agent' | 'kms'; method: AgentCall | KmsCall; args: readonly unknown[] }
+export interface Question { id: number; of: 'agent' | 'kms' | 'keyring' | 'outbox'; method: string; args: readonly unknown[] }
 export type Said =
   | { id: number; result: unknown }
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
@@ -22,8 +24,9 @@ const say = (said: Said) => postMessage(said);
 const tabs = new BroadcastChannel('sotto-account');
 
 const started = (async () => {
+  const vault = await openVault();
   const agent = new Agent({
-    origin: location.origin, deviceName: deviceName(navigator.userAgent), vault: await openVault(),
+    origin: location.origin, deviceName: deviceName(navigator.userAgent), vault,
     fetch: (...args) => fetch(...args),
     alone: (work) => navigator.locks.request('sotto-account', work) as ReturnType<typeof work>,
     tell: () => tabs.postMessage(''),
@@ -31,14 +34,16 @@ const started = (async () => {
   });
   await agent.start();
   tabs.onmessage = () => void agent.reload();
-  return agent;
+  const outbox = new OutboxStore(vault, (work) => navigator.locks.request('sotto-outbox', work) as ReturnType<typeof work>);
+  return { agent, outbox, keyring: new Keyring(() => agent.keys()) };
 })();
 
 onmessage = async ({ data }: MessageEvent<Question>) => {
   const { id, of, method, args } = data;
   try {
-    const agent = await started;
-    const owner = (of === 'kms' ? await agent.keys() : agent) as unknown as Record<string, (...a: readonly unknown[]) => Promise<unknown>>;
+    const services = await started;
+    if (method === 'derivationKey') throw new Failure('forbidden', 'keys of spaces stay in the worker');
+    const owner = (of === 'kms' ? await services.agent.keys() : services[of]) as unknown as Record<string, (...a: readonly unknown[]) => Promise<unknown>>;
     say({ id, result: await owner[method]!(...args) });
   } catch (e) {
     const { code, message, retryAfterMs } = failureOf(e);

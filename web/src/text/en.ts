@@ -11,6 +11,7 @@ export const en = {
   'start.new': 'New meeting',
   'start.creating': 'Creating…',
   'start.later': 'Schedule a meeting',
+  'start.messages': 'Messages',
   'start.mine': 'Your personal room',
   'start.or': 'or join a meeting',
   'start.link': 'Meeting link',

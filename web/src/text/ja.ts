@@ -13,6 +13,7 @@ export const ja: Record<Key, string> = {
   'start.new': '新しい会議',
   'start.creating': '準備中…',
   'start.later': '会議を予約',
+  'start.messages': 'メッセージ',
   'start.mine': 'パーソナル会議室',
   'start.or': 'または会議に参加',
   'start.link': '会議のリンク',

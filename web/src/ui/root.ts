@@ -10,6 +10,7 @@ import { h } from './dom';
 import { encryptionDialog } from './encryptiondialog';
 import { leaveDialog } from './leave';
 import { meetingView } from './meeting';
+import { messagesView } from './messages';
 import { networkView } from './network';
 import { overView } from './over';
 import { previewView } from './preview';
@@ -22,7 +23,7 @@ import { phoneDialog } from './telephone';
 import type { View } from './view';
 
 const screens: Record<State['screen'], (app: App) => View> = {
-  start: startView, preview: previewView, meeting: meetingView, over: overView, account: accountView,
+  start: startView, preview: previewView, meeting: meetingView, over: overView, account: accountView, messages: messagesView,
 };
 
 export function mount(app: App, body: HTMLElement): void {

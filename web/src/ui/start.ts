@@ -1,6 +1,6 @@
 // The first page: a name, a meeting of one's own, now or later, or the link of another's.
 
-import { corner } from '../account/corner';
+import { corner, link as pageLink } from '../account/corner';
 import type { App } from '../app';
 import { t } from '../i18n';
 import type { Key } from '../i18n';
@@ -22,6 +22,7 @@ export function startView(app: App): View {
   const create = h('button', { class: 'button primary large', type: 'submit', data: { action: 'new' } });
   const later = h('button', { class: 'button', type: 'button', data: { action: 'schedule' }, on: { click: () => app.dialog('schedule') } }, icon('calendar'), h('span', {}, t('start.later')));
   const mine = h('button', { class: 'button', type: 'button', data: { action: 'personal' }, on: { click: () => void app.meetings.start('', true) } }, icon('home'), h('span', {}, t('start.mine')));
+  const messages = pageLink(app, '/messages', 'button', icon('chat'), h('span', {}, t('start.messages')));
   const problem = problemBox();
   const link = h('input', {
     class: 'input', id: 'link', autocomplete: 'off', placeholder: t('start.link.placeholder'),
@@ -45,7 +46,7 @@ export function startView(app: App): View {
         h('h1', {}, t('app.tagline')),
         h('p', { class: 'lead' }, t('app.lead')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); void app.meetings.start(owner.value()); } } },
-          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), recordings.element, problem.element),
+          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), messages, recordings.element, problem.element),
         h('p', { class: 'divider' }, t('start.or')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); setBad(!app.meetings.goTo(link.value)); } } },
           h('div', { class: 'join-row' }, link, h('button', { class: 'button', type: 'submit', data: { action: 'go' } }, t('start.join'))),
@@ -56,7 +57,7 @@ export function startView(app: App): View {
     element,
     update(s) {
       nameField.hidden = app.account.state.user !== null; // the account has one
-      mine.hidden = !nameField.hidden;
+      mine.hidden = messages.hidden = !nameField.hidden;
       owner.update(s);
       coming.update(s);
       recordings.update(s);

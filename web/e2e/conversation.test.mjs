@@ -1,0 +1,279 @@
+// Row C17: the features of the messages page and of the SDK's messaging client, with Chromium, Firefox and the Go client.
+// SOTTO_PICTURES=docs/img writes the screenshots of the manual.
+import assert from 'node:assert/strict'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { chromium, firefox, pictures, root, Server, until } from './lab.mjs'
+import { Device, password } from './messaging.mjs'
+
+const site = createServer((_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<!doctype html>')).listen(0, '127.0.0.1').unref()
+await once(site, 'listening')
+const siteOrigin = `http://localhost:${site.address().port}`
+const server = new Server(`[server]\nembedders = ["${siteOrigin}"]\n`)
+const timeout = 240_000
+const launch = 'Spring launch'
+let browser
+let alice
+let bob
+let mio // Japanese, on a phone, in the dark theme
+
+const screenshot = ({ page }, name, directory = join(root, 'web/e2e/out')) => page.screenshot({ path: join(directory, `${name}.png`), animations: 'disabled' })
+
+before(async () => {
+  for (const directory of [pictures, join(root, 'web/e2e/out')]) mkdirSync(directory, { recursive: true })
+  ;[browser] = await Promise.all([chromium(), server.start()])
+  ;[alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name)))
+  mio = await Device.open(browser, server, 'Mio', '/', { viewport: { width: 390, height: 780 }, locale: 'ja-JP', scheme: 'dark' })
+  await alice.claim(server)
+  await bob.signUp(await alice.invite(bob.email))
+  await mio.signUp(await alice.invite(mio.email), '田中 美緒')
+  await Promise.all([alice, bob, mio].map(({ page }) => page.click('a[href="/messages"]')))
+}, { timeout })
+
+after(async () => {
+  await browser?.close()
+  await server.stop()
+})
+
+test('a direct space opens from the directory, with presence, typing and read state', { timeout }, async () => {
+  await alice.page.fill('#msg-search', 'bob')
+  await alice.see('.msg-spaces .msg-person', 'Bob Ito')
+  await alice.page.keyboard.press('Enter')
+  await alice.see('.msg-who', 'Active · bob@example.org')
+  await alice.send('Do you have a minute?')
+  await until('the title counts the conversation', async () => (await bob.page.title()).startsWith('(1)'))
+  await bob.openSpace('Alice Moreau')
+  await alice.see('.msg-receipts', 'Seen by Bob Ito')
+  await bob.composer().pressSequentially('Sure')
+  await alice.see('.msg-typing', 'Bob Ito is typing')
+  await bob.page.keyboard.press('Enter')
+  await alice.shows(['Do you have a minute?', 'Sure'])
+  await alice.audit()
+})
+
+test('mentions complete and badge, and the Enter of an input method sends nothing', { timeout }, async () => {
+  await alice.createGroup(launch, ['Bob', '田中'], { moderated: true })
+  await alice.send('The plan for **Thursday**:\n1. Freeze `release/2.4` at noon\n2. Publish the notes at https://example.org/notes')
+  await alice.composer().pressSequentially('@mi')
+  await alice.see('.msg-composer [role=option]', '田中 美緒')
+  await alice.audit()
+  await alice.page.keyboard.press('Enter')
+  await alice.page.keyboard.type('could you review the Japanese text?')
+  await alice.page.keyboard.press('Enter')
+  await mio.see('.msg-badge.mention', '@')
+  await mio.audit()
+  await screenshot(mio, 'messaging-list')
+  await mio.openSpace(launch)
+  await mio.see('.msg-row.mentioned .msg-mention.me', '@田中 美緒')
+
+  await mio.composer().focus()
+  const input = await mio.page.context().newCDPSession(mio.page)
+  await input.send('Input.imeSetComposition', { text: 'かくにん', selectionStart: 4, selectionEnd: 4 })
+  await input.send('Input.dispatchKeyEvent', { type: 'rawKeyDown', key: 'Enter', windowsVirtualKeyCode: 229 })
+  await input.send('Input.insertText', { text: '確認しました。' })
+  await mio.page.keyboard.insertText('今日中に修正案を送ります。')
+  assert.equal(await mio.composer().inputValue(), '確認しました。今日中に修正案を送ります。')
+  await mio.page.keyboard.press('Enter')
+  await alice.row('確認しました。今日中に')
+})
+
+test('reactions, threads, edits and deletion reach the other members', { timeout }, async () => {
+  await bob.openSpace(launch)
+  await bob.act('The plan', 'react', 'emoji-👍')
+  await (await mio.see('.msg-chip', '👍 1')).click()
+  await alice.act('確認しました', 'react', 'emoji-🙏')
+  await alice.see('.msg-chip', '👍 2')
+
+  await bob.send('Staging is redy.')
+  await bob.row('redy')
+  await bob.page.keyboard.press('ArrowUp')
+  await bob.send('Staging is ready.')
+  await alice.row('Staging is ready.(edited)')
+
+  await bob.act('The plan', 'reply')
+  await bob.send('Noon works. The last fix is in review.', '.msg-panel')
+  await alice.click('unread-threads')
+  await alice.row('Noon works', '.msg-panel')
+  await alice.send('Great, I will tag the build once it lands.', '.msg-panel')
+  await bob.see('.msg-replies', '2 replies')
+  await mio.page.reload()
+  await mio.see('.msg-replies', '2 件の返信')
+
+  await alice.openSpace('Bob Ito')
+  await alice.send('Thanks for the quick fix!')
+  await alice.openSpace(launch)
+  await bob.click('close-panel')
+  await bob.click('start-meeting')
+  await bob.page.waitForURL(/\/m\//)
+  assert.equal(new URL(await (await alice.see('[data-action=join-meeting]')).getAttribute('href')).pathname, new URL(bob.page.url()).pathname)
+  await bob.page.goBack()
+  await bob.click('open-thread')
+  await bob.row('Great, I will', '.msg-panel')
+  await bob.see('.msg-receipts', '田中')
+  await mio.see('.msg-meeting')
+  await Promise.all([bob.audit(), mio.audit()])
+  await Promise.all([screenshot(bob, 'messaging', pictures), screenshot(mio, 'messaging-phone', pictures)])
+  await bob.page.keyboard.press('Escape')
+
+  await bob.send('Wrong space')
+  await alice.act('Wrong space', 'message-menu', 'delete', 'confirm') // as the moderator
+  await bob.row('This message was deleted.')
+})
+
+test('the keyboard reaches a message and its actions', { timeout }, async () => {
+  await alice.page.locator('.msg-main .msg-scroller').focus()
+  for (const key of ['ArrowUp', 'ArrowUp', 'ArrowUp', 'Tab', 'Enter']) await alice.page.keyboard.press(key)
+  await alice.see('.menu [role=menuitem]:focus')
+  await alice.page.keyboard.press('Enter')
+  await (await bob.row('Staging is ready')).locator('.msg-chip').waitFor()
+})
+
+test('a modified message is shown as unreadable, and hides no other', { timeout }, async () => {
+  await bob.page.route('**/messages?thread=0*', async (route) => {
+    const page = await (await route.fetch()).json()
+    page.messages[0].sender = page.messages[1].sender
+    await route.fulfill({ json: page })
+  })
+  await bob.page.reload()
+  await bob.openSpace('Alice Moreau')
+  await bob.shows(['This message cannot be decrypted. It may have been altered.', 'Sure', 'Thanks for the quick fix!'])
+  await bob.page.unrouteAll()
+})
+
+test('the outbox is encrypted in the version 1 database, survives a reload, and sends once in order', { timeout }, async () => {
+  const texts = ['queued one', 'queued two', 'queued three']
+  // The first message is stored, but no response arrives.
+  await bob.page.route('**/spaces/*/messages', (route) => route.fetch().finally(() => route.abort()).catch(() => {}))
+  for (const text of texts) await bob.send(text)
+  await bob.see('.msg-row.pending', texts[2])
+  await bob.row(texts[0])
+  const readVault = () => bob.page.evaluate(async () => {
+    const settle = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
+    const database = await settle(indexedDB.open('sotto'))
+    const record = await settle(database.transaction('account').objectStore('account').get('outbox'))
+    return record && { version: database.version, extractable: record.key.extractable, readable: (JSON.stringify(record) + new TextDecoder().decode(record.data)).includes('queued') }
+  })
+  assert.deepEqual(await readVault(), { version: 1, extractable: false, readable: false })
+  await bob.page.reload()
+  await bob.see('.msg-row.pending', texts[2])
+  await screenshot(bob, 'messaging-outbox')
+  const tab = await bob.page.context().newPage() // a second tab sends the same outbox
+  await Promise.all([tab.goto(bob.page.url()), bob.page.unrouteAll({ behavior: 'ignoreErrors' })])
+  await alice.openSpace('Bob Ito')
+  await alice.shows(['Do you have a minute?', 'Sure', 'Thanks for the quick fix!', ...texts])
+  await until('the outbox is empty', async () => !(await readVault()))
+  await tab.close()
+})
+
+test('messages written while the appliance is down arrive after its restart', { timeout }, async () => {
+  await server.kill()
+  await bob.send('during the outage')
+  await bob.see('.msg-banner', 'Offline')
+  await server.start()
+  await alice.row('during the outage')
+})
+
+test('a moderator renames the space and changes its members', { timeout }, async () => {
+  await Promise.all([alice, bob].map(async (device) => { await device.openSpace(launch); await device.click('details') }))
+  await bob.see('.msg-members li', 'Moderator')
+  assert.equal(await bob.page.isVisible('[data-action=add-members]'), false)
+  await bob.page.check('[name=notify][value=none]')
+  await bob.see('.msg-space .msg-muted')
+  await alice.page.fill('#msg-rename', 'Summer launch')
+  await alice.click('rename')
+  await mio.see('.msg-who h2', 'Summer launch')
+  await alice.audit()
+  await screenshot(alice, 'messaging-details')
+
+  await mio.page.context().setOffline(true)
+  await mio.send('届かないメッセージ')
+  await alice.click('member-menu', await alice.see('.msg-members li', '田中'))
+  for (const action of ['remove', 'confirm']) await alice.click(action)
+  await bob.see('.msg-notice', 'Alice Moreau removed 田中 美緒')
+  await mio.page.context().setOffline(false)
+  await mio.see('.msg-unsent .msg-row', '届かないメッセージ')
+  await mio.click('discard')
+  await bob.send('Under the new key')
+  await alice.click('add-members')
+  await alice.pickPerson('mio', '田中')
+  await alice.audit()
+  await screenshot(alice, 'messaging-dialog')
+  await alice.click('confirm')
+  await mio.row('Under the new key')
+
+  for (const action of ['leave-space', 'confirm']) await alice.click(action)
+  await bob.see('[data-action=add-members]') // the longest-standing member is now the moderator
+  await alice.page.locator('.msg-space', { hasText: 'Summer launch' }).waitFor({ state: 'detached' })
+})
+
+test('the SDK converses from another origin, and the page scrolls back through its messages', { timeout }, async () => {
+  const { page } = await browser.person('SDK', siteOrigin, { tone: 440, hue: 200 })
+  const identityFingerprint = await alice.page.evaluate(() => window.sotto.account.state.fingerprint)
+  const connect = (options) => page.evaluate(async ({ server, email, password, identityFingerprint }) => {
+    const { connectMessaging } = await import(`${server}/sdk/v1/sotto.js`)
+    window.client = await connectMessaging({ server, identityFingerprint, credentials: async () => ({ email, password }) })
+  }, { server: server.url, email: mio.email, password, identityFingerprint, ...options })
+  await assert.rejects(connect({ identityFingerprint: 'AAAA' }), /expected fingerprint/)
+  await connect()
+  await page.reload()
+  await connect({ password: 'not asked for again' })
+  await page.evaluate(async () => {
+    const [{ account }] = await window.client.directory.find('alice')
+    const space = await window.client.openDirect(account)
+    window.answer = new Promise((resolve) => window.client.on('message', (_, message) => message.sender === account && resolve(message.content.text)))
+    for (let i = 1; i <= 70; i++) await window.client.send(space, { text: `line ${i}` })
+  })
+  await alice.see('.msg-badge', '70')
+  await alice.openSpace('田中 美緒')
+  await alice.row('line 70')
+  await until('older messages load', () => alice.page.evaluate(() => {
+    document.querySelector('.msg-scroller').scrollTop = 0
+    return document.querySelectorAll('.msg-row').length === 70
+  }))
+  await alice.shows(Array.from({ length: 70 }, (_, i) => `line ${i + 1}`))
+  await alice.send('From the page')
+  assert.equal(await page.evaluate(() => window.answer), 'From the page')
+})
+
+test('the Go client and a browser converse', { timeout }, async (t) => {
+  const binary = join(server.data, 'messagingpeer')
+  execFileSync('go', ['build', '-o', binary, './web/e2e/testdata/messagingpeer'], { cwd: root })
+  const peer = spawn(binary, [server.url, 'gopher@example.org', password, await alice.invite('gopher@example.org')], {
+    env: { ...process.env, SSL_CERT_FILE: join(server.data, 'tls/cert.pem') }, stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  t.after(() => peer.kill())
+  await once(peer.stdout, 'data')
+  await alice.createGroup('相互運用', ['Gopher'])
+  await alice.send('こんにちは')
+  await alice.shows(['こんにちは', '@Alice Moreau wrote こんにちは in 相互運用'])
+  await alice.see('.msg-chip', '👀 1')
+})
+
+test('Firefox reads the history and writes', { timeout }, async (t) => {
+  const other = await firefox()
+  t.after(() => other.close())
+  const device = await Device.open(other, server, 'Bob Ito', '/', { prepare: undefined })
+  await device.account('signIn', device.email, password)
+  await device.page.goto(bob.page.url())
+  await until('the history', () => device.page.evaluate(() => document.querySelector('.msg-content')?.textContent.includes('Under the new key')))
+  await device.page.type('.msg-main textarea', 'From Firefox')
+  await device.page.keyboard.press('Enter')
+  await bob.row('From Firefox')
+})
+
+test('signing out erases the outbox and closes the page', { timeout }, async () => {
+  await bob.page.route('**/spaces/*/messages', (route) => route.abort())
+  await bob.send('never sent')
+  await bob.see('.msg-row.pending', 'never sent')
+  await bob.account('signOut')
+  await bob.page.waitForURL(/\/sign-in/)
+  assert.deepEqual(await bob.page.evaluate(async () => {
+    const settle = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
+    return settle((await settle(indexedDB.open('sotto'))).transaction('account').objectStore('account').getAllKeys())
+  }), ['trust'])
+  assert.deepEqual([alice, bob, mio].flatMap((device) => device.errors), [])
+})

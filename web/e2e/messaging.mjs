@@ -1,0 +1,131 @@
+// Helpers for the browser tests of messaging: accounts, and the actions of the messages page.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { request } from 'node:http'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { until } from './lab.mjs'
+
+export const password = 'seven quiet geese at noon'
+export const emailOf = (name) => `${name.split(' ')[0].toLowerCase()}@example.org`
+
+const readClaimCode = (server) => until('the identity service', () => new Promise((resolve, reject) => {
+  request({ socketPath: join(server.data, 'identity/admin.sock'), path: '/v1/organisations' }, async (response) => {
+    const text = (await response.toArray()).join('')
+    if (response.statusCode === 200) resolve(JSON.parse(text).organisations[0].claim)
+    else reject(new Error(text))
+  }).on('error', reject).end()
+}))
+
+/** One browser profile with the page open. */
+export class Device {
+  /** `options` are those of `browser.person`. Script errors are collected in `errors`. */
+  static async open(browser, server, name, path = '/', options = {}) {
+    const device = new Device()
+    const prepare = (page) => page.on('pageerror', (error) => device.errors.push(error.message))
+    const { page } = await browser.person(name, server.url + path, { tone: 440, hue: 200, kiosk: false, scheme: 'light', prepare, ...options })
+    page.setDefaultTimeout?.(60_000)
+    return Object.assign(device, { name, page, email: emailOf(name) })
+  }
+
+  errors = []
+
+  /** Calls the account worker. */
+  account(method, ...args) {
+    return this.page.evaluate(([m, a]) => window.sotto.account.do[m](...a), [method, args])
+  }
+
+  /** Returns the code of an invitation. */
+  async invite(email) {
+    return new URLSearchParams((await this.account('invite', email)).split('#')[1]).get('code')
+  }
+
+  async claim(server) {
+    await this.signUp(await readClaimCode(server))
+    await until('the organization has its KMS', async () => (await this.account('organisation', this.email)).kms)
+  }
+
+  signUp(code, name = this.name) {
+    return this.account('signUp', { email: this.email, name, password, code })
+  }
+
+  /** Fills in the sign-in form. */
+  async signIn() {
+    await this.page.fill('#email', this.email)
+    await this.page.fill('#password', password)
+    await this.page.keyboard.press('Enter')
+  }
+
+  click(action, within = this.page) {
+    return within.locator(`[data-action="${action}"]:visible`).first().click()
+  }
+
+  /** Waits for an element with a text, and returns it. */
+  async see(selector, text) {
+    const found = this.page.locator(selector, { hasText: text }).first()
+    await found.waitFor()
+    return found
+  }
+
+  row(text, pane = '.msg-main') {
+    return this.see(`${pane} .msg-row:not(.pending)`, text)
+  }
+
+  async openSpace(title) {
+    await (await this.see('.msg-space', title)).click()
+    await this.see('.msg-who h2', title)
+  }
+
+  async pickPerson(query, name) {
+    await this.page.fill('#msg-people', query)
+    await this.see('dialog [role=option]', name)
+    await this.page.keyboard.press('Enter')
+  }
+
+  async createGroup(title, names, { moderated = false } = {}) {
+    await this.click('new-conversation')
+    await this.click('new-group', this.page.locator('.menu'))
+    await this.page.fill('#msg-title', title)
+    for (const name of names) await this.pickPerson(name, name)
+    await this.page.setChecked('#msg-moderated', moderated)
+    await this.click('confirm')
+    await this.see('.msg-who h2', title)
+  }
+
+  composer(pane = '.msg-main') {
+    return this.page.locator(`${pane} textarea`)
+  }
+
+  async send(text, pane = '.msg-main') {
+    await this.composer(pane).fill(text)
+    await this.page.keyboard.press('Enter')
+  }
+
+  /** Clicks a button of a message's toolbar, and then items of its menu. */
+  async act(text, button, ...items) {
+    const row = await this.row(text)
+    await row.hover()
+    await this.click(button, row)
+    for (const item of items) await this.click(item)
+  }
+
+  /** Waits until the stored messages of the open space are exactly these. */
+  shows(texts) {
+    return until(`${this.name} shows the messages`, async () => {
+      assert.deepEqual(await this.page.locator('.msg-main .msg-row:not(.pending) .msg-body').allTextContents(), texts)
+      return true
+    })
+  }
+
+  /** Fails on accessibility violations, horizontal overflow and script errors. */
+  async audit() {
+    await this.page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
+    const found = await this.page.evaluate(async () => {
+      await Promise.allSettled(document.getAnimations().map((animation) => animation.finished))
+      const { violations } = await window.axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa'] })
+      const overflowing = [...document.querySelectorAll('.msg-page :is(button, a, input, textarea)')].filter((e) => e.getBoundingClientRect().right > innerWidth)
+      return [...violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.target).join(', ')}`), ...overflowing.map((e) => `overflows: ${e.outerHTML}`)]
+    })
+    assert.deepEqual([...found, ...this.errors], [])
+  }
+}

@@ -1,0 +1,42 @@
+// Rows A9, F6 and C17: two browsers converse, and a third device shows the history.
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { chromium, Server } from './lab.mjs'
+import { Device } from './messaging.mjs'
+
+const server = new Server()
+let browser
+
+before(async () => {
+  [browser] = await Promise.all([chromium(), server.start()])
+}, { timeout: 240_000 })
+
+after(async () => {
+  await browser?.close()
+  await server.stop()
+})
+
+test('two browsers converse, also offline, and a third device shows the history', { timeout: 240_000 }, async () => {
+  const [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name)))
+  await alice.claim(server)
+  await bob.signUp(await alice.invite(bob.email))
+  await Promise.all([alice, bob].map(({ page }) => page.click('a[href="/messages"]')))
+
+  await alice.createGroup('企画', ['Bob'])
+  await alice.send('**Hello** <img src=x>')
+  await bob.see('.msg-space .msg-badge', '1')
+  await bob.openSpace('企画')
+  assert.equal(await (await bob.row('Hello')).locator('.msg-text').innerHTML(), '<p><strong>Hello</strong> &lt;img src=x&gt;</p>')
+
+  await bob.page.context().setOffline(true)
+  for (const text of ['一つ目', '二つ目']) await bob.send(text)
+  await bob.see('.msg-row.pending', '二つ目')
+  await bob.page.context().setOffline(false)
+  const history = ['Hello <img src=x>', '一つ目', '二つ目']
+  await alice.shows(history)
+
+  const phone = await Device.open(browser, server, 'Bob Ito', new URL(bob.page.url()).pathname, { viewport: { width: 390, height: 844 } })
+  await phone.signIn()
+  await phone.shows(history)
+  assert.deepEqual([alice, bob, phone].flatMap((device) => device.errors), [])
+})

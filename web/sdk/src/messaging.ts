@@ -1,0 +1,70 @@
+// Signs in and starts the messaging client. Keys stay in the page as CryptoKeys that cannot be exported.
+
+import { Agent, nobody } from '../../src/account/agent';
+import type { AccountState } from '../../src/account/agent';
+import { keepExpectedRoots } from '../../src/account/issuer';
+import { deviceName } from '../../src/account/name';
+import { offered } from '../../src/account/trust';
+import { openVault } from '../../src/account/vault';
+import { Failure } from '../../src/api';
+import { MessagingClient } from '../../src/messaging/client';
+import { Keyring } from '../../src/messaging/keyring';
+import { OutboxStore } from '../../src/messaging/outboxstore';
+import type { Lock } from '../../src/messaging/outboxstore';
+
+/** The options of {@link connectMessaging}. */
+export interface MessagingOptions {
+  /** The appliance's URL, such as `https://meet.example.org`. */
+  server: string;
+  /** Called only if this browser has no session. The session is stored for your page's origin. */
+  credentials(): Promise<{ email: string; password: string }>;
+  /**
+   * The fingerprint of the identity service. Without it, the first sign-in trusts the service that
+   * the appliance names, so an appliance that is hostile at that moment can learn the password.
+   */
+  identityFingerprint?: string;
+}
+
+/** Signs in if necessary, and resolves to a connected client. It closes when the device is signed out. */
+export async function connectMessaging({ server, credentials, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
+  const { origin } = new URL(server);
+  const name = `sotto ${origin}`;
+  const lock = (purpose: string): Lock => (work) => navigator.locks.request(`${name} ${purpose}`, work) as ReturnType<typeof work>;
+  const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
+  const vault = await openVault(name);
+  if (identityFingerprint) {
+    const known = await vault.get('trust') ?? await offered(fetchFromServer);
+    if (!known) throw new Failure('no_accounts');
+    await vault.put('trust', await keepExpectedRoots(known, identityFingerprint));
+  }
+  const tabs = new BroadcastChannel(name);
+  const session: { state: AccountState; device: string; client: MessagingClient | null } = { state: nobody, device: '', client: null };
+  const agent = new Agent({
+    origin, vault, deviceName: deviceName(navigator.userAgent), fetch: fetchFromServer, alone: lock('account'), tell: () => tabs.postMessage(''),
+    changed(state) {
+      session.state = state;
+      if (state.device !== session.device) session.client?.close();
+    },
+  });
+  await agent.start();
+  tabs.onmessage = () => void agent.reload();
+  await agent.check(); // a stored session may have been revoked
+  if (!session.state.user) {
+    const { email, password } = await credentials();
+    await agent.signIn(email, password);
+  }
+  session.device = session.state.device;
+  const client = await MessagingClient.start({
+    origin, agent, account: await agent.accountName(), keyring: new Keyring(() => agent.keys()), outbox: new OutboxStore(vault, lock('outbox')),
+    kms: {
+      resource: async (uri) => (await agent.keys()).resource(uri),
+      createResource: async (wanted) => (await agent.keys()).createResource(wanted),
+      authorize: async (...request) => (await agent.keys()).authorize(...request),
+      deauthorize: async (uri) => (await agent.keys()).deauthorize(uri),
+    },
+  });
+  session.client = client;
+  addEventListener('online', () => client.reconnect());
+  for (const type of ['pointerdown', 'keydown']) addEventListener(type, () => void agent.active(), { passive: true }); // for the idle timeout
+  return client;
+}

@@ -1,0 +1,18 @@
+// The parts of the messaging client that hold secrets. The web client reaches them in the account
+// worker; the SDK creates them in the page.
+
+import type { Agent } from '../account/agent';
+import type { Kms } from '../account/kms';
+import type { Keyring } from './keyring';
+import type { OutboxStore } from './outboxstore';
+
+export interface Backend {
+  /** The origin of the appliance. */
+  readonly origin: string;
+  /** The signed-in account, as USER@DOMAIN. */
+  readonly account: string;
+  readonly agent: Pick<Agent, 'authorization' | 'findPeople' | 'lookUpPeople' | 'signOut'>;
+  readonly kms: Pick<Kms, 'resource' | 'createResource' | 'authorize' | 'deauthorize'>;
+  readonly keyring: Pick<Keyring, 'seal' | 'open'>;
+  readonly outbox: Pick<OutboxStore, 'list' | 'add' | 'setError' | 'remove'>;
+}

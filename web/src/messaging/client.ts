@@ -1,0 +1,285 @@
+// The messaging client of one device, shared by the web client and the SDK.
+
+import { random } from '../account/device';
+import { Failure, failureOf } from '../api';
+import { Activity } from './activity';
+import type { Backend } from './backend';
+import { Directory } from './directory';
+import { Follower } from './follower';
+import { checkContent } from './message';
+import type { Content, Message } from './message';
+import { Outbox } from './outbox';
+import type { Services } from './services';
+import { EventSocket } from './socket';
+import { Space } from './space';
+import { Transport, hasCode, retry, retryDelayMs } from './transport';
+import { isSpaceId, maxPageSize } from './wire';
+import type * as wire from './wire';
+
+/** A message to send. */
+export interface Draft extends Content {
+  /** The sequence number of the message to reply to. */
+  readonly thread?: number;
+}
+
+/** A new group space. */
+export interface NewGroup {
+  /** The title. */
+  readonly title: string;
+  /** The accounts besides the creator, who becomes the moderator. */
+  readonly members: readonly string[];
+  /** Lets only moderators change the title and the members. It cannot be changed later. */
+  readonly moderated?: boolean;
+}
+
+/** The events of a {@link MessagingClient}, with the arguments of their listeners. */
+export interface MessagingEvents {
+  /** Any state of the client has changed. */
+  change: [];
+  /** A message is new or has changed. Each is reported as new once, in the order of its space. */
+  message: [space: Space, message: Message, isNew: boolean];
+  /** The account has left a space or was removed from it. */
+  left: [space: Space];
+}
+
+type Listeners = { [K in keyof MessagingEvents]: Set<(...args: MessagingEvents[K]) => void> };
+
+const toMembers = (accounts: readonly string[]): wire.Member[] => accounts.map((account) => ({ account, role: 'participant' }));
+
+/** End-to-end encrypted spaces. The client reconnects by itself and then reads what it missed. */
+export class MessagingClient {
+  /** The signed-in account: its opaque user ID, `@`, and its organization. */
+  readonly account: string;
+  /** The organization's directory. */
+  readonly directory: Directory;
+  /** The messages that have not been sent yet. */
+  readonly outbox: Outbox;
+  /** Typing and presence. */
+  readonly activity: Activity;
+  /** @internal */
+  readonly services: Services;
+  private readonly socket: EventSocket;
+  private readonly followers = new Map<string, Follower>();
+  private readonly listeners: Listeners = { change: new Set(), message: new Set(), left: new Set() };
+  private resyncTimer: ReturnType<typeof setTimeout> | undefined;
+  private resyncFailures = 0;
+  private changePending = false;
+  private started = false;
+  private closed = false;
+
+  private constructor(backend: Backend) {
+    const changed = (): void => this.scheduleChange();
+    this.account = backend.account;
+    this.services = { backend, transport: new Transport(backend), changed };
+    this.directory = new Directory(this.services);
+    this.outbox = new Outbox(backend.outbox, async (entry) => (await this.fetchSpace(entry.space)).submit(entry), changed);
+    this.socket = new EventSocket(backend.origin, this.services.transport, {
+      connected: () => this.resync(),
+      disconnected: () => {
+        this.activity.reset();
+        changed();
+      },
+      received: (event) => this.handleEvent(event),
+    });
+    this.activity = new Activity(this.socket, changed);
+  }
+
+  /** @internal Resolves once the spaces are listed. Events report what happens from then on. */
+  static async start(backend: Backend): Promise<MessagingClient> {
+    const client = new MessagingClient(backend);
+    await client.listSpaces();
+    client.started = true;
+    await client.outbox.flush();
+    client.socket.connect();
+    return client;
+  }
+
+  /** The account's spaces, the most recently active first. */
+  get spaces(): Space[] {
+    return [...this.followers.values()].map(({ space }) => ({ space, at: space.info.updated.getTime() })).sort((a, b) => b.at - a.at).map(({ space }) => space);
+  }
+
+  /** Whether the event socket is connected. */
+  get connected(): boolean {
+    return this.socket.connected;
+  }
+
+  /** Adds a listener, and returns a function that removes it. */
+  on<K extends keyof MessagingEvents>(event: K, listener: (...args: MessagingEvents[K]) => void): () => void {
+    this.listeners[event].add(listener);
+    return () => void this.listeners[event].delete(listener);
+  }
+
+  /** Returns one of the account's spaces. */
+  getSpace(id: string): Space | undefined {
+    return this.followers.get(id)?.space;
+  }
+
+  /** Creates a group space. */
+  async createGroup({ title, members, moderated = false }: NewGroup): Promise<Space> {
+    const { kms, keyring } = this.services.backend;
+    const { uri, currentKeyUri = '' } = await retry(() => kms.createResource({ authIds: members, moderated, count: 1 }));
+    const sealed = await retry(() => keyring.seal({ purpose: 'title', resource: uri, key: currentKeyUri, sender: this.account }, { text: title }));
+    return this.register({ id: uri.slice(-36), kind: 'group', moderated, title: sealed, members: toMembers(members) });
+  }
+
+  /** Returns the direct space with an account, and creates it if there is none. */
+  async openDirect(account: string): Promise<Space> {
+    const known = this.spaces.find((space) => space.info.peer === account);
+    if (known) return known;
+    const { uri } = await retry(() => this.services.backend.kms.createResource({ authIds: [account], moderated: true, count: 1 }));
+    return this.register({ id: uri.slice(-36), kind: 'direct', members: toMembers([account]) });
+  }
+
+  /**
+   * Puts a message into the outbox and returns its ID, also while offline. The messages of a space
+   * are sent once, in the order of these calls.
+   */
+  async send(space: Space, { thread = 0, ...content }: Draft): Promise<string> {
+    checkContent(content);
+    const id = random();
+    await this.outbox.add({ id, space: space.id, thread, content, error: '' });
+    return id;
+  }
+
+  /** Replaces the connection at once. Call it when the network has changed. */
+  reconnect(): void {
+    if (this.closed) return;
+    this.socket.connect();
+    this.scheduleChange();
+  }
+
+  /** Disconnects. The device stays signed in, and the outbox stays stored. */
+  close(): void {
+    this.closed = true;
+    clearTimeout(this.resyncTimer);
+    this.socket.close();
+    this.outbox.close();
+  }
+
+  /** Disconnects, signs the device out and erases the outbox. */
+  async signOut(): Promise<void> {
+    this.close();
+    await this.services.backend.agent.signOut();
+  }
+
+  private emit<K extends keyof MessagingEvents>(event: K, ...args: MessagingEvents[K]): void {
+    if (this.closed) return;
+    for (const listener of [...this.listeners[event]]) {
+      try {
+        listener(...args);
+      } catch (e) {
+        reportError(e);
+      }
+    }
+  }
+
+  private scheduleChange(): void {
+    if (this.changePending) return;
+    this.changePending = true;
+    queueMicrotask(() => {
+      this.changePending = false;
+      this.emit('change');
+    });
+  }
+
+  private async register(request: wire.NewSpace): Promise<Space> {
+    const state = await this.services.transport.call<wire.Space>('POST', '/spaces', request);
+    const expected = request.kind === 'group' ? state.id === request.id : state.peer === request.members[0]?.account;
+    if (!expected) throw new Failure('sealed', 'the appliance returned another space');
+    const follower = this.follow(state);
+    await follower.refresh(state);
+    return follower.space;
+  }
+
+  private async fetchSpace(id: string): Promise<Space> {
+    const known = this.getSpace(id);
+    if (known) return known;
+    const state = await this.services.transport.call<wire.Space>('GET', `/spaces/${encodeURIComponent(id)}`);
+    const follower = this.follow({ ...state, id });
+    await follower.refresh(state);
+    return follower.space;
+  }
+
+  private follow(state: wire.Space): Follower {
+    const known = this.followers.get(state.id);
+    if (known) return known;
+    if (!isSpaceId(state.id)) throw new Failure('sealed', 'malformed space ID');
+    const space = new Space(this.services, state);
+    const position = this.started ? { version: state.joinedVersion, sequence: state.joinedSequence } : { version: state.version, sequence: state.sequence };
+    const follower = new Follower(space, position, this.services.transport, (message, isNew) => {
+      if (isNew) this.activity.noteTyping(space.id, message.thread, message.sender, false);
+      this.emit('message', space, message, isNew);
+    });
+    this.followers.set(state.id, follower);
+    return follower;
+  }
+
+  private drop(id: string): void {
+    const space = this.getSpace(id);
+    if (!space) return;
+    this.followers.delete(id);
+    this.emit('left', space);
+    this.scheduleChange();
+  }
+
+  // Fails only if the list cannot be read: one unreachable KMS must not hide the other spaces.
+  private async listSpaces(): Promise<void> {
+    const absent = new Set(this.followers.keys());
+    const states: wire.Space[] = [];
+    for (let more = true; more;) {
+      const page = await this.services.transport.call<wire.Spaces>('GET', `/spaces?limit=${maxPageSize}&after=${states.at(-1)?.id ?? ''}`);
+      states.push(...page.spaces);
+      more = page.more && page.spaces.length > 0;
+    }
+    for (const { id } of states) absent.delete(id);
+    for (const id of absent) this.drop(id);
+    await Promise.all(states.map((state) => this.guard(state.id, this.refreshSpace(this.follow(state), state))));
+  }
+
+  private async refreshSpace(follower: Follower, state?: wire.Space): Promise<void> {
+    await follower.refresh(state);
+    if (follower.space.members.current) await follower.space.members.list();
+  }
+
+  private resync(): void {
+    clearTimeout(this.resyncTimer);
+    this.resyncTimer = undefined;
+    this.scheduleChange();
+    Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {
+      if (this.resyncTimer === undefined) this.resyncFailures = 0;
+    }, () => this.resyncLater());
+  }
+
+  private resyncLater(): void {
+    if (this.closed || !this.socket.connected) return; // a new connection resyncs
+    this.resyncTimer ??= setTimeout(() => this.resync(), retryDelayMs(this.resyncFailures++));
+  }
+
+  // An event that could not be applied is lost, so the client reads everything again.
+  private guard(id: string, work: Promise<unknown>): Promise<unknown> {
+    return work.catch((e: unknown) => {
+      if (hasCode(e, 'not_found')) this.drop(id);
+      else if (failureOf(e).code !== 'forbidden') this.resyncLater(); // forbidden: removed at the KMS, and the appliance follows
+    });
+  }
+
+  private handleEvent(event: wire.Event): void {
+    switch (event.type) {
+      case 'resync':
+        return this.resync();
+      case 'presence':
+        return this.activity.notePresence(event.account, event.state);
+      case 'typing':
+        return this.activity.noteTyping(event.space, event.thread ?? 0, event.account, true);
+      case 'read':
+        return this.getSpace(event.space)?.noteRead(event.account, event.sequence);
+      case 'space':
+      case 'message': {
+        const follower = this.followers.get(event.space);
+        const work = !follower ? this.fetchSpace(event.space) : event.type === 'message' ? follower.receive(event.message) : this.refreshSpace(follower);
+        void this.guard(event.space, work);
+      }
+    }
+  }
+}

@@ -1,0 +1,75 @@
+// The organization's directory, with a cache of names.
+
+import type { DirectoryEntry } from '../account/identity';
+import type { Services } from './services';
+import { retry } from './transport';
+import { domainOf } from './wire';
+
+const maxLookup = 200;
+const failedLookupMs = 5000;
+
+/** An entry of the directory. */
+export interface Person {
+  /** The account, as USER@DOMAIN. */
+  readonly account: string;
+  /** The display name. */
+  readonly name: string;
+  /** The email address. */
+  readonly email: string;
+}
+
+/** Finds the accounts of the own organization. */
+export class Directory {
+  private readonly services: Services;
+  private readonly suffix: string;
+  private readonly cache = new Map<string, Person | null>();
+  private readonly requested = new Set<string>();
+  private batch: string[] = [];
+
+  /** @internal */
+  constructor(services: Services) {
+    this.services = services;
+    this.suffix = `@${domainOf(services.backend.account)}`;
+  }
+
+  /** Returns up to 20 active accounts whose name or address contains the text. */
+  async find(text: string): Promise<Person[]> {
+    return this.remember(await retry(() => this.services.backend.agent.findPeople(text)));
+  }
+
+  /** Returns the entries of accounts, omitting deleted ones and those of other organizations. */
+  async lookUp(...accounts: string[]): Promise<Person[]> {
+    const ids = accounts.filter((a) => a.endsWith(this.suffix)).map((a) => a.slice(0, -this.suffix.length));
+    const people: Person[] = [];
+    for (let i = 0; i < ids.length; i += maxLookup) {
+      people.push(...this.remember(await retry(() => this.services.backend.agent.lookUpPeople(ids.slice(i, i + maxLookup)))));
+    }
+    for (const account of accounts) if (!this.cache.has(account)) this.cache.set(account, null);
+    this.services.changed();
+    return people;
+  }
+
+  /** Returns a cached entry, or null if none exists. Undefined starts a lookup, after which `change` fires. */
+  get(account: string): Person | null | undefined {
+    if (!this.cache.has(account) && !this.requested.has(account)) {
+      this.requested.add(account);
+      if (this.batch.push(account) === 1) queueMicrotask(() => this.lookUpBatch());
+    }
+    return this.cache.get(account);
+  }
+
+  private lookUpBatch(): void {
+    const { batch } = this;
+    this.batch = [];
+    this.lookUp(...batch).catch(() => setTimeout(() => {
+      for (const account of batch) this.requested.delete(account);
+      this.services.changed();
+    }, failedLookupMs));
+  }
+
+  private remember(entries: readonly DirectoryEntry[]): Person[] {
+    const people = entries.map(({ id, name, email }) => ({ account: id + this.suffix, name, email }));
+    for (const person of people) this.cache.set(person.account, person);
+    return people;
+  }
+}

@@ -1,0 +1,139 @@
+// The members of a space. The KMS's list is authoritative; the appliance's only routes ciphertext.
+
+import type { Authorization } from '../account/kms';
+import { Failure } from '../api';
+import type { Services } from './services';
+import { hasCode, isTransient, retry } from './transport';
+import { resourceOf } from './wire';
+import type * as wire from './wire';
+import { accountOf } from './writer';
+import type { Writer } from './writer';
+
+/** An account that can fetch the keys of a space. */
+export interface Member {
+  /** The account, as USER@DOMAIN. */
+  readonly account: string;
+  /** Whether the member is a moderator. */
+  readonly moderator: boolean;
+  /** The sequence number up to which the member has read. */
+  readonly read: number;
+}
+
+/** Manages the members of a space. Each change is made at the KMS first, then at the appliance. */
+export class Members {
+  private readonly services: Services;
+  private readonly space: wire.Space;
+  private readonly writer: Writer;
+  private readonly path: string;
+  private readonly positions = new Map<string, number>();
+  private listed: readonly Omit<Member, 'read'>[] | null = null;
+  private requests = 0;
+
+  /** @internal */
+  constructor(services: Services, space: wire.Space, writer: Writer) {
+    this.services = services;
+    this.space = space;
+    this.writer = writer;
+    this.path = `/spaces/${space.id}/members`;
+  }
+
+  /** The members, which the client keeps up to date after the first `list`. Null until then. */
+  get current(): readonly Member[] | null {
+    return this.listed?.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 })) ?? null;
+  }
+
+  /** Returns the members according to the KMS, oldest first, and repairs an interrupted change. */
+  async list(): Promise<readonly Member[]> {
+    const request = ++this.requests;
+    // Reading the appliance's list first ensures that the KMS's is at least as new.
+    const routed = await this.services.transport.call<wire.Members>('GET', this.path);
+    const authorizations = (await this.fetchAuthorizations()).toSorted((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
+    const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
+    for (const { account, read = 0 } of routed.members) this.noteRead(account, read);
+    const listed = members.map(({ account, role }) => ({ account, moderator: role === 'moderator' }));
+    if (request === this.requests || !this.listed) this.listed = listed;
+    this.services.changed();
+    await this.repair(routed, members);
+    return listed.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 }));
+  }
+
+  /** Adds accounts, which can then read the whole history. */
+  add(...accounts: string[]): Promise<void> {
+    return this.authorize('participant', accounts);
+  }
+
+  /** Makes accounts moderators, and adds those that are not members. */
+  promote(...accounts: string[]): Promise<void> {
+    return this.authorize('moderator', accounts);
+  }
+
+  /**
+   * Removes a member, who can then fetch no key of the space. Removing the own account leaves the
+   * space; if that is its last moderator, the longest-standing member succeeds it.
+   */
+  async remove(account: string): Promise<void> {
+    this.checkGroup();
+    const leaving = account === this.services.backend.account;
+    const tolerate = (code: string) => (e: unknown): void => { if (!leaving || !hasCode(e, code)) throw e; }; // an earlier attempt succeeded
+    if (leaving) await this.appointSuccessor().catch(tolerate('forbidden'));
+    await this.deauthorize(account).catch(tolerate('forbidden'));
+    await this.change({ remove: [account] }).catch(tolerate('not_found'));
+  }
+
+  /** @internal */
+  noteRead(account: string, sequence: number): void {
+    this.positions.set(account, Math.max(sequence, this.positions.get(account) ?? 0));
+  }
+
+  private checkGroup(): void {
+    if (this.space.peer) throw new Failure('bad_request', 'the members of a direct space cannot change');
+  }
+
+  private async fetchAuthorizations(): Promise<readonly Authorization[]> {
+    return (await retry(() => this.services.backend.kms.resource(resourceOf(this.space)))).authorizations;
+  }
+
+  // Refusals are ignored: another member may have the right, or have made a newer change.
+  private async repair({ epoch, members: routed }: wire.Members, members: wire.Member[]): Promise<void> {
+    const roles = new Map(routed.map((m) => [m.account, m.role]));
+    const accounts = new Set(members.map((m) => m.account));
+    const remove = [...roles.keys()].filter((account) => !accounts.has(account));
+    const add = members.filter(({ account, role }) => !roles.has(account) || (role === 'moderator' && roles.get(account) !== role));
+    if (remove.length + add.length === 0) return;
+    // Removals go alone, so that a refused addition cannot block them.
+    await this.services.transport.attempt('PATCH', this.path, remove.length > 0 ? { epoch, remove } : { epoch, add }).catch(() => undefined);
+  }
+
+  private async authorize(role: wire.Role, accounts: string[]): Promise<void> {
+    this.checkGroup();
+    const before = new Set((await this.fetchAuthorizations()).map((a) => accountOf(a, this.space)));
+    await retry(() => this.services.backend.kms.authorize(resourceOf(this.space), accounts, role));
+    try {
+      await this.change({ add: accounts.map((account) => ({ account, role })) });
+    } catch (e) {
+      // The organization's policy refuses them, so they must not keep the keys.
+      if (!isTransient(e)) for (const account of accounts) if (!before.has(account)) await this.deauthorize(account);
+      throw e;
+    }
+  }
+
+  private async deauthorize(account: string): Promise<void> {
+    const { kms } = this.services.backend;
+    await retry(async () => {
+      const found = (await kms.resource(resourceOf(this.space))).authorizations.find((a) => accountOf(a, this.space) === account);
+      if (found) await kms.deauthorize(found.uri);
+    });
+  }
+
+  private change(change: wire.MemberChange): Promise<void> {
+    this.writer.forgetKey();
+    return this.services.transport.call('PATCH', this.path, change);
+  }
+
+  // Keeps the KMS and the appliance from choosing different moderators.
+  private async appointSuccessor(): Promise<void> {
+    const members = await this.list();
+    const others = members.filter((m) => m.account !== this.services.backend.account);
+    if (others[0] && members.some((m) => m.moderator) && !others.some((m) => m.moderator)) await this.promote(others[0].account);
+  }
+}

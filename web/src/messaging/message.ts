@@ -1,0 +1,91 @@
+// Decrypted messages. Any member can write any plaintext, so each field is validated.
+
+import { Failure } from '../api';
+import type { Backend } from './backend';
+import { measureSealed } from './envelope';
+import type { Context, Plaintext } from './envelope';
+import { maxMentions, maxMessageBytes } from './wire';
+import type * as wire from './wire';
+
+/** The encrypted part of a message. */
+export interface Content {
+  /** Markdown, in which `<@ACCOUNT>` is a mention. */
+  readonly text: string;
+  /** The accounts to notify. The appliance sees them. */
+  readonly mentions?: readonly string[];
+  /** The URL of a meeting that members are invited to join. */
+  readonly meeting?: string;
+}
+
+/** The state of a message. */
+export interface Message {
+  /** The position in the space, from 1. */
+  readonly sequence: number;
+  /** The version of the space at the last change of this message. */
+  readonly version: number;
+  /** The random ID that the sender chose. */
+  readonly id: string;
+  /** `text`, or the appliance's unauthenticated notices `joined` and `left`. Ignore other kinds. */
+  readonly kind: string;
+  /** The sender's account. */
+  readonly sender: string;
+  /** The time at which the appliance stored it. */
+  readonly created: Date;
+  /** The sequence number of the message that it replies to, or 0. */
+  readonly thread: number;
+  /** The number of replies, including deleted ones. */
+  readonly replies: number;
+  /** The number of edits. */
+  readonly revision: number;
+  /** Whether the sender or a moderator has deleted it. */
+  readonly deleted: boolean;
+  /** Whether the content fails authentication, is malformed, or has a key that the KMS withholds. */
+  readonly unreadable: boolean;
+  /** Null for a notice, and for a deleted or unreadable message. */
+  readonly content: Content | null;
+  /** The accounts that joined or left, or that the appliance notifies of a mention. */
+  readonly accounts: readonly string[];
+  /** The accounts that have reacted, by emoji. */
+  readonly reactions: ReadonlyMap<string, readonly string[]>;
+}
+
+const maxEmojiLength = 32;
+
+const listStrings = (value: unknown): string[] => (Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : []);
+
+function parseContent(plaintext: Plaintext | null): Content | null {
+  const { text = '', mentions, meeting } = plaintext ?? {};
+  if (!plaintext || typeof text !== 'string') return null;
+  return { text, mentions: listStrings(mentions), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
+}
+
+/** Fails with `too_large` if the appliance would refuse the content. */
+export function checkContent(content: Content): void {
+  if (measureSealed(content) > maxMessageBytes) throw new Failure('too_large', `a message has at most ${maxMessageBytes} bytes of ciphertext`);
+  if ((content.mentions?.length ?? 0) > maxMentions) throw new Failure('too_large', `a message has at most ${maxMentions} mentions`);
+}
+
+export function reactionsContext(target: Pick<Message, 'sender' | 'id'>): Pick<Context, 'purpose' | 'message'> {
+  return { purpose: 'reactions', message: `${target.sender}/${target.id}` };
+}
+
+/** Fails only if the KMS cannot be asked. */
+export async function decryptMessage(keyring: Backend['keyring'], resource: string, stored: wire.Message): Promise<Message> {
+  const { sequence, version, id, kind, sender, thread = 0, replies = 0, revision = 0, accounts = [] } = stored;
+  const [plaintext, reacted] = await Promise.all([
+    stored.content ? keyring.open({ purpose: 'message', resource, sender, message: id, thread, revision }, stored.content) : null,
+    Promise.all((stored.reactions ?? []).map(async (r) => ({
+      account: r.sender, emoji: listStrings((await keyring.open({ ...reactionsContext(stored), resource, sender: r.sender }, r.content))?.['emoji']),
+    }))),
+  ]);
+  const reactions = new Map<string, string[]>();
+  for (const { account, emoji } of reacted) {
+    for (const one of new Set(emoji)) if (one && one.length <= maxEmojiLength) reactions.set(one, [...reactions.get(one) ?? [], account]);
+  }
+  const content = parseContent(plaintext);
+  const deleted = Boolean(stored.deletedBy);
+  return {
+    sequence, version, id, kind, sender, thread, replies, revision, accounts, content, reactions, deleted,
+    created: new Date(stored.created), unreadable: kind === 'text' && !deleted && !content,
+  };
+}

@@ -1,0 +1,111 @@
+// The event socket. It authenticates, and reconnects until it is closed.
+
+import type { Refused } from '../api';
+import { retryDelayMs } from './transport';
+import type { Transport } from './transport';
+import { basePath } from './wire';
+import type { Command, Event } from './wire';
+
+const path = '/events';
+const replyTimeoutMs = 20_000;
+// Shorter than the fifth of its lifetime that a token has left when it is refreshed. The exchange
+// also detects a dead connection.
+const reauthenticationMs = 30_000;
+
+export interface SocketListener {
+  connected(): void;
+  disconnected(): void;
+  received(event: Event): void;
+}
+
+export class EventSocket {
+  private readonly url: string;
+  private readonly transport: Transport;
+  private readonly listener: SocketListener;
+  /** Commands that each new connection repeats, by type. */
+  private readonly standing = new Map<Command['type'], Command>();
+  private socket: WebSocket | null = null;
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private authorization = '';
+  private failures = 0;
+  private ready = false;
+
+  constructor(origin: string, transport: Transport, listener: SocketListener) {
+    this.url = origin.replace(/^http/, 'ws') + basePath + path;
+    this.transport = transport;
+    this.listener = listener;
+  }
+
+  get connected(): boolean {
+    return this.ready;
+  }
+
+  /** Opens a connection now, in place of any other. */
+  connect(): void {
+    this.close();
+    const socket = new WebSocket(this.url, 'sotto.messaging.v1');
+    this.socket = socket;
+    socket.onopen = () => void this.authenticate(null);
+    socket.onclose = () => this.reconnectLater();
+    socket.onmessage = ({ data }: MessageEvent<string>) => this.handleEvent(JSON.parse(data) as Event);
+    this.schedule(replyTimeoutMs, () => this.reconnectLater());
+  }
+
+  /** Drops the command while disconnected. */
+  send(command: Command): void {
+    if (this.ready) this.socket?.send(JSON.stringify(command));
+  }
+
+  /** Sends a command now and on every later connection, until one of the same type replaces it. */
+  sendStanding(command: Command): void {
+    if (JSON.stringify(this.standing.get(command.type)) === JSON.stringify(command)) return;
+    this.standing.set(command.type, command);
+    this.send(command);
+  }
+
+  close(): void {
+    clearTimeout(this.timer);
+    const { socket } = this;
+    this.socket = null;
+    this.ready = false;
+    if (!socket) return;
+    socket.onopen = socket.onclose = socket.onmessage = null;
+    socket.close();
+  }
+
+  private schedule(ms: number, action: () => void): void {
+    clearTimeout(this.timer);
+    this.timer = setTimeout(action, ms);
+  }
+
+  private reconnectLater(): void {
+    this.close();
+    this.schedule(retryDelayMs(this.failures++), () => this.connect());
+    this.listener.disconnected();
+  }
+
+  private async authenticate(refused: Refused | null): Promise<void> {
+    const { socket } = this;
+    this.schedule(replyTimeoutMs, () => this.reconnectLater());
+    const credentials = await this.transport.authorize('GET', path, refused).catch(() => null);
+    if (socket !== this.socket) return;
+    if (!credentials) return this.reconnectLater();
+    this.authorization = credentials.authorization;
+    socket?.send(JSON.stringify({ type: 'authenticate', authorization: credentials.authorization, proof: credentials.dpop } satisfies Command));
+  }
+
+  private handleEvent(event: Event): void {
+    if (event.type === 'refused') {
+      const isCredential = event.error.code === 'unauthorized' || event.error.code === 'use_dpop_nonce';
+      if (!isCredential) return this.reconnectLater();
+      return this.schedule(retryDelayMs(this.failures++), () => void this.authenticate({ authorization: this.authorization, nonce: event.nonce ?? '' }));
+    }
+    if (event.type !== 'ready') return this.listener.received(event);
+    this.failures = 0;
+    this.schedule(reauthenticationMs, () => void this.authenticate(null));
+    if (this.ready) return;
+    this.ready = true;
+    for (const command of this.standing.values()) this.send(command);
+    this.listener.connected();
+  }
+}

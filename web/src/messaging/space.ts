@@ -1,0 +1,199 @@
+// One conversation: its state for the signed-in account, and the operations on its messages.
+
+import { Members } from './members';
+import { checkContent, decryptMessage, reactionsContext } from './message';
+import type { Content, Message } from './message';
+import type { OutboxEntry } from './outboxstore';
+import type { Services } from './services';
+import { Timeline } from './timeline';
+import type { Page } from './timeline';
+import { retry } from './transport';
+import { resourceOf } from './wire';
+import type * as wire from './wire';
+import { Writer } from './writer';
+
+/** The state of a space for the signed-in account. */
+export interface SpaceInfo {
+  /** The title of a group. It may be empty. */
+  readonly title: string;
+  /** Whether the group has a title that cannot be decrypted. */
+  readonly titleUnreadable: boolean;
+  /** The other account of a direct space; empty in a group. */
+  readonly peer: string;
+  /** Whether only moderators change the title and the members. */
+  readonly moderated: boolean;
+  /** Whether the signed-in account is a moderator of the group. */
+  readonly moderator: boolean;
+  /** Whether a member belongs to another organization. */
+  readonly external: boolean;
+  /** The number of members. */
+  readonly members: number;
+  /** The sequence number of the last message. */
+  readonly sequence: number;
+  /** The sequence number up to which the account has read. */
+  readonly read: number;
+  /** The number of unread messages, replies and notices. */
+  readonly unread: number;
+  /** Whether an unread message mentions the account. */
+  readonly mentioned: boolean;
+  /** The messages that cause a notification. */
+  readonly notify: wire.Notify;
+  /** The time of the last message. */
+  readonly updated: Date;
+}
+
+/** Selects messages. By default, the latest 50 that are not replies. */
+export interface PageRequest {
+  /** Selects the replies to this sequence number. */
+  thread?: number;
+  /** Selects the last messages before this sequence number. */
+  before?: number;
+  /** Selects the first messages after this sequence number. */
+  after?: number;
+  /** At most 200. */
+  limit?: number;
+}
+
+/** A direct or group conversation. */
+export class Space {
+  /** The ID of the space. */
+  readonly id: string;
+  /** The URI of the space's KMS resource. */
+  readonly resource: string;
+  /** Lists and changes the members. */
+  readonly members: Members;
+  private readonly services: Services;
+  private readonly writer: Writer;
+  private readonly path: string;
+  private readonly peer: string;
+  private readonly timelines = new Map<number, Timeline>();
+  private state: wire.Space;
+  /** `data` is the ciphertext that `text` came from; a null text is unreadable. */
+  private title: { data: string; text: string | null } = { data: '', text: '' };
+
+  /** @internal */
+  constructor(services: Services, state: wire.Space) {
+    this.services = services;
+    this.state = state;
+    this.id = state.id;
+    this.peer = state.peer ?? '';
+    this.resource = resourceOf(state);
+    this.path = `/spaces/${state.id}`;
+    this.writer = new Writer(services, state);
+    this.members = new Members(services, state, this.writer);
+  }
+
+  /** The current state. */
+  get info(): SpaceInfo {
+    const { peer, title: { text }, state: { moderated, role, external, members, sequence, read, mentioned, notify, updated } } = this;
+    return {
+      title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, external, members,
+      sequence, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
+    };
+  }
+
+  /** Returns the timeline of a thread, or of the messages that are not replies. Call its `loadOlder`. */
+  timeline(thread = 0): Timeline {
+    const timeline = this.timelines.get(thread) ?? new Timeline((before) => this.history({ thread, before }), this.services.changed);
+    this.timelines.set(thread, timeline);
+    return timeline;
+  }
+
+  /** Reads one page of messages. */
+  async history({ thread = 0, before = 0, after = 0, limit = 50 }: PageRequest = {}): Promise<Page> {
+    const page = await this.services.transport.call<wire.Messages>('GET', `${this.path}/messages?thread=${thread}&before=${before}&after=${after}&limit=${limit}`);
+    return { messages: await this.absorb(page.messages), more: page.more };
+  }
+
+  /** Reads one message. */
+  async fetchMessage(sequence: number): Promise<Message> {
+    return this.absorbOne(await this.services.transport.call('GET', `${this.path}/messages/${sequence}`));
+  }
+
+  /** Replaces the content of an own message. Fails with `conflict` if it was edited since it was read. */
+  async edit(message: Message, content: Content): Promise<Message> {
+    checkContent(content);
+    const revision = message.revision + 1;
+    return this.absorbOne(await retry(this.writer.prepare({ purpose: 'message', message: message.id, thread: message.thread, revision }, content,
+      (sealed, epoch) => this.services.transport.attempt('PUT', `${this.path}/messages/${message.sequence}`, { epoch, revision, content: sealed, mentions: content.mentions }))));
+  }
+
+  /** Deletes an own message or, for a moderator, any message. */
+  async delete(message: Message): Promise<Message> {
+    return this.absorbOne(await this.services.transport.call('DELETE', `${this.path}/messages/${message.sequence}`));
+  }
+
+  /** Replaces the account's reactions to a message. Without emoji it removes them. */
+  async react(message: Message, ...emoji: string[]): Promise<Message> {
+    const submit = (content?: wire.Sealed, epoch = 0): Promise<wire.Message> =>
+      this.services.transport.attempt('PUT', `${this.path}/messages/${message.sequence}/reactions`, { epoch, content });
+    return this.absorbOne(await retry(emoji.length === 0 ? submit : this.writer.prepare(reactionsContext(message), { emoji }, submit)));
+  }
+
+  /** Replaces the title of a group. */
+  setTitle(text: string): Promise<void> {
+    return retry(this.writer.prepare({ purpose: 'title' }, { text }, (content, epoch) => this.services.transport.attempt('PUT', `${this.path}/title`, { epoch, content })));
+  }
+
+  /** Records that the account has read up to a sequence number. */
+  async markRead(sequence = this.state.sequence): Promise<void> {
+    if (sequence <= this.state.read) return;
+    await this.services.transport.call('PATCH', `${this.path}/settings`, { read: sequence });
+    this.noteRead(this.services.backend.account, sequence);
+  }
+
+  /** Selects the messages that cause a notification. */
+  async setNotify(notify: wire.Notify): Promise<void> {
+    await this.services.transport.call('PATCH', `${this.path}/settings`, { notify });
+    this.state = { ...this.state, notify };
+    this.services.changed();
+  }
+
+  /** @internal Makes one attempt to send an entry of the outbox. */
+  async submit({ id, thread, content }: OutboxEntry): Promise<Message> {
+    return this.absorbOne(await this.writer.prepare<wire.Message>({ purpose: 'message', message: id, thread }, content,
+      (sealed, epoch) => this.services.transport.attempt('POST', `${this.path}/messages`, { id, epoch, thread, content: sealed, mentions: content.mentions }))());
+  }
+
+  /** @internal Adopts a state from the appliance, and fails if the KMS cannot be asked for the title's key. */
+  async update(state: wire.Space): Promise<void> {
+    const before = this.state;
+    if (state.epoch < before.epoch) return; // overtaken by a later response
+    this.state = {
+      ...state, sequence: Math.max(state.sequence, before.sequence), read: Math.max(state.read, before.read), mentioned: Math.max(state.mentioned, before.mentioned),
+    };
+    if (state.epoch !== before.epoch) this.writer.forgetKey();
+    const { title } = state;
+    if (!title) this.title = { data: '', text: '' };
+    else if (title.content.data !== this.title.data) {
+      const text = (await this.services.backend.keyring.open({ purpose: 'title', resource: this.resource, sender: title.sender }, title.content))?.['text'];
+      this.title = { data: title.content.data, text: typeof text === 'string' ? text : null };
+    }
+    this.services.changed();
+  }
+
+  /** @internal Decrypts messages, and merges them into the timelines and the unread state. */
+  async absorb(stored: readonly wire.Message[]): Promise<Message[]> {
+    const { keyring, account } = this.services.backend;
+    const messages = await Promise.all(stored.map((m) => retry(() => decryptMessage(keyring, this.resource, m))));
+    for (const message of messages) {
+      const { sequence, sender, kind, accounts, created } = message;
+      this.timelines.get(message.thread)?.merge(message);
+      if (sequence > this.state.sequence) this.state = { ...this.state, sequence, updated: created.toJSON() };
+      if (kind === 'text' && accounts.includes(account)) this.state = { ...this.state, mentioned: Math.max(this.state.mentioned, sequence) };
+      this.noteRead(sender, sequence);
+    }
+    return messages;
+  }
+
+  /** @internal */
+  noteRead(account: string, sequence: number): void {
+    this.members.noteRead(account, sequence);
+    if (account === this.services.backend.account && sequence > this.state.read) this.state = { ...this.state, read: sequence };
+    this.services.changed();
+  }
+
+  private async absorbOne(stored: wire.Message): Promise<Message> {
+    return (await this.absorb([stored]))[0]!;
+  }
+}

@@ -1,0 +1,79 @@
+// The side panel with the title, the notification setting and the members of a space.
+
+import { raw } from '../../i18n';
+import type { Text } from '../../i18n';
+import { m } from '../../text/messaging';
+import { h, setChildren } from '../../ui/dom';
+import { menuFor } from '../../ui/menu';
+import type { Entry } from '../../ui/menu';
+import { choice } from '../../ui/parts';
+import type { Space } from '../space';
+import type { Notify, Presence } from '../wire';
+import { PartCache, iconButton, onChange, perform, textButton } from './context';
+import type { Context, Part } from './context';
+import { confirmAction, maxTitleLength, openAddMembersDialog, visitDirect } from './dialogs';
+import { badgeAvatar, externalTag, isExternal, nameOf } from './names';
+import { canAskForNotifications } from './notifications';
+
+const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
+
+export function details(context: Context, space: Space): Part {
+  const { app, client } = context;
+  const title = h('input', { class: 'input', id: 'msg-rename', autocomplete: 'off', maxLength: maxTitleLength });
+  title.required = true;
+  const rename = h('form', { class: 'field', on: { submit: (e) => { e.preventDefault(); void perform(context, space.setTitle(title.value.trim())); } } },
+    h('label', { for: title.id }, m('groupTitle')), h('div', { class: 'join-row' }, title, h('button', { class: 'button', type: 'submit', data: { action: 'rename' } }, m('save'))));
+  const options: [Notify, Text][] = [['all', m('notifyAll')], ['mentions', m('notifyMentions')], ['none', m('notifyNone')]];
+  const showNotify = (value: Notify): void => { for (const radio of notify.querySelectorAll('input')) radio.checked = radio.value === value; };
+  const notify = choice('notify', m('notify'), options, space.info.notify, (value) => void perform(context, space.setNotify(value)).then((done) => done || showNotify(space.info.notify)));
+  const allow = textButton(m('enableNotifications'), 'allow-notifications', () => void Notification.requestPermission().then(context.redraw));
+  const add = textButton(m('addMembers'), 'add-members', () => openAddMembersDialog(context, space));
+  const members = h('ul', { class: 'msg-members' });
+  const leave = textButton(m('leave'), 'leave-space', () => confirmAction(m('leaveTitle'), m('leaveText'), m('leave'), async () => {
+    await space.members.remove(client.account);
+    app.visit('/messages');
+  }), 'small msg-leave');
+  leave.hidden = space.info.peer !== '';
+  const rows = new PartCache<Part>();
+  const drawTitle = onChange((text: string) => { title.value = text; });
+  const drawNotify = onChange(showNotify);
+
+  return {
+    element: h('div', { class: 'msg-details' }, rename, h('div', { class: 'stack tight' }, notify, allow),
+      h('section', {}, h('header', {}, h('h3', {}, m('members')), add), members), leave),
+    update() {
+      rename.hidden = add.hidden = !canManage(space);
+      allow.hidden = !canAskForNotifications();
+      drawTitle(space.info.title);
+      drawNotify(space.info.notify);
+      const listed = space.members.current ?? [];
+      setChildren(members, rows.sync(listed, ({ account, moderator }) => `${account} ${moderator}`,
+        ({ account, moderator }) => memberRow(context, space, account, moderator && !space.info.peer)).map((row) => row.element));
+    },
+  };
+}
+
+function memberRow(context: Context, space: Space, account: string, moderator: boolean): Part {
+  const { client } = context;
+  const own = account === client.account;
+  const who = h('span', { class: 'msg-person' });
+  const more = iconButton('more', raw(''), 'member-menu');
+  more.hidden = own || space.info.peer !== '';
+  const listActions = (): Entry[] => {
+    const entries: Entry[] = [{ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void perform(context, visitDirect(context, account)) }];
+    if (space.info.moderator && !moderator) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
+    const remove = (): void => confirmAction(m('removeTitle', { name: nameOf(client, account) }), m('removeText'), m('remove'), () => space.members.remove(account));
+    if (canManage(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: remove });
+    return entries;
+  };
+  const draw = onChange((name: Text, presence: Presence | undefined) => {
+    more.ariaLabel = more.title = m('memberActions', { name });
+    const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), isExternal(client, account) && externalTag()];
+    who.replaceChildren(badgeAvatar(name, false, presence),
+      h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), h('span', { class: 'help' }, raw(client.directory.get(account)?.email ?? ''))));
+  });
+  return {
+    element: h('li', { data: { account } }, who, more, menuFor(more, m('more'), listActions)),
+    update: () => draw(nameOf(client, account), client.activity.getPresence(account)),
+  };
+}

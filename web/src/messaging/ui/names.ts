@@ -1,0 +1,49 @@
+// Names and avatars of accounts and spaces.
+
+import { language, raw } from '../../i18n';
+import type { Text } from '../../i18n';
+import { m } from '../../text/messaging';
+import { h } from '../../ui/dom';
+import { avatar } from '../../ui/parts';
+import type { MessagingClient } from '../client';
+import type { Space } from '../space';
+import { domainOf } from '../wire';
+import type { Presence } from '../wire';
+
+export function isExternal(client: MessagingClient, account: string): boolean {
+  return domainOf(account) !== domainOf(client.account);
+}
+
+export function nameOf(client: MessagingClient, account: string): Text {
+  const person = client.directory.get(account);
+  if (person) return raw(person.name);
+  if (isExternal(client, account)) return m('externalAccount', { domain: domainOf(account) });
+  return person === null ? m('deletedAccount') : raw('…');
+}
+
+export function listNames(client: MessagingClient, accounts: readonly string[]): string {
+  return new Intl.ListFormat(language()).format(accounts.map((account) => nameOf(client, account)));
+}
+
+export function titleOf(client: MessagingClient, space: Space): Text {
+  const { peer, title, titleUnreadable } = space.info;
+  return peer ? nameOf(client, peer) : titleUnreadable ? m('titleUnreadable') : title.trim() ? raw(title) : m('untitled');
+}
+
+export function describePresence(presence: Presence): Text {
+  return m(presence === 'offline' ? 'presenceOffline' : presence);
+}
+
+/** Groups are square, and people are round with their presence. */
+export function badgeAvatar(name: string, group: boolean, presence?: Presence): HTMLElement {
+  const dot = presence ? h('span', { class: 'msg-presence', role: 'img', label: describePresence(presence), title: describePresence(presence), data: { presence } }) : null;
+  return h('span', { class: `msg-avatar${group ? ' group' : ''}` }, avatar(name), dot);
+}
+
+export const externalTag = (): HTMLElement => h('span', { class: 'msg-tag external' }, m('external'));
+
+/** Matches regardless of case and of character width. */
+export function matchesQuery(text: string, query: string): boolean {
+  const fold = (s: string): string => s.normalize('NFKC').toLowerCase();
+  return fold(text).includes(fold(query));
+}

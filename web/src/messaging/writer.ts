@@ -1,0 +1,69 @@
+// Encrypts for one space under its current key, which only the KMS may name.
+
+import type { Authorization } from '../account/kms';
+import { Failure } from '../api';
+import type { Context } from './envelope';
+import type { Services } from './services';
+import { hasCode } from './transport';
+import { resourceOf } from './wire';
+import type * as wire from './wire';
+
+// Bounds how long an appliance that hides a removal can keep a sender on the old key.
+const currentKeyLifetimeMs = 10_000;
+
+export type WriteContext = Omit<Context, 'resource' | 'key' | 'sender'>;
+
+/** The key to encrypt with, and the epoch that was read before it. */
+interface SendingKey { uri: string; epoch: number; fetchedAt: number }
+
+/** The account that an authorization of a space's resource is for. */
+export function accountOf({ authId }: Authorization, space: wire.Space): string {
+  return authId.includes('@') ? authId : `${authId}@${space.domain}`;
+}
+
+export class Writer {
+  private readonly services: Services;
+  private readonly space: wire.Space;
+  private current: SendingKey | null = null;
+
+  constructor(services: Services, space: wire.Space) {
+    this.services = services;
+    this.space = space;
+  }
+
+  /**
+   * Returns a function that makes one attempt to encrypt and submit the content. It encrypts again
+   * only if the key has changed, so that the server can recognize a repeated request.
+   */
+  prepare<T>(context: WriteContext, content: object, submit: (sealed: wire.Sealed, epoch: number) => Promise<T>): () => Promise<T> {
+    const { keyring, account } = this.services.backend;
+    let sealed: wire.Sealed | undefined;
+    return async () => {
+      const { uri, epoch } = await this.fetchSendingKey();
+      if (sealed?.key !== uri) sealed = await keyring.seal({ ...context, resource: resourceOf(this.space), key: uri, sender: account }, content);
+      try {
+        return await submit(sealed, epoch);
+      } catch (e) {
+        if (hasCode(e, 'stale_epoch')) this.forgetKey();
+        throw e;
+      }
+    };
+  }
+
+  forgetKey(): void {
+    this.current = null;
+  }
+
+  private async fetchSendingKey(): Promise<SendingKey> {
+    const fetchedAt = Date.now(); // unlike performance.now(), it advances while the device sleeps
+    if (this.current && Math.abs(fetchedAt - this.current.fetchedAt) < currentKeyLifetimeMs) return this.current;
+    const { space, services: { transport, backend } } = this;
+    const { epoch } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
+    const { authorizations, currentKeyUri = '' } = await backend.kms.resource(resourceOf(space));
+    if (space.peer && authorizations.some((a) => ![space.peer, backend.account].includes(accountOf(a, space)))) {
+      throw new Failure('foreign_member', 'a third account has access to this direct space');
+    }
+    this.current = { uri: currentKeyUri, epoch, fetchedAt };
+    return this.current;
+  }
+}
