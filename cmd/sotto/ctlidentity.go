@@ -34,6 +34,7 @@ type identityCommands struct {
 		Remove  usersRemove  `cmd:"" help:"Delete an account."`
 		Reset   usersReset   `cmd:"" help:"Issue a password reset code."`
 	} `cmd:"" help:"Manage accounts."`
+	Groups  groupCommands `cmd:"" help:"Manage groups of accounts, which policies can name."`
 	Devices struct {
 		List   devicesList   `cmd:"" default:"withargs" help:"List a user's signed-in devices."`
 		Remove devicesRemove `cmd:"" help:"Sign out one of a user's devices, or all of them."`

@@ -134,7 +134,7 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	})
 	mux.Handle("GET /metrics", cfg.Metrics)
 	mux.Handle("/admin/", guard(protected, cfg, log))
-	pass(mux, cfg.Identity, "organisations", "users", "devices", "me", "invitations", "policies", "audit", "signing-keys")
+	pass(mux, cfg.Identity, "organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys")
 	pass(mux, cfg.Keys, "keys")
 	return mux
 }

@@ -39,6 +39,7 @@ func (s *Service) routes() http.Handler {
 	s.registerPeople(api)
 	s.registerAdministration(api)
 	directory{s}.register(api)
+	groups{s}.register(api)
 	problem.Describe(api.OpenAPI())
 	description, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {

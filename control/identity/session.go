@@ -154,6 +154,9 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	}
 	// The appliance shows the name in meetings.
 	claims.Audience, claims.ID, claims.Name, claims.Role = token.Cloud, id.New("t_"), a.name, elsewhere(a.roles)
+	if claims.Groups, err = readGroupClaim(tx, a.id); err != nil {
+		return nil, err
+	}
 	forCloud, err := keys.now.Sign(claims)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -75,7 +76,11 @@ type Claims struct {
 	Service string // the type of a service account; empty for users
 	Device  string // the one that it was given to, which may be signed out before the token ends; may be empty
 	Proof   string // thumbprint of the ProofKey that its bearer must prove to hold; empty: none
+	Groups  string // IDs of the user's groups, separated by spaces; in cloud tokens only
 }
+
+// InGroup reports whether the user was in a group when the token was issued.
+func (c Claims) InGroup(id string) bool { return slices.Contains(strings.Fields(c.Groups), id) }
 
 // payload is the form of the claims inside a token. Keys are fixed for ever; new ones may come.
 type payload struct {
@@ -91,6 +96,7 @@ type payload struct {
 	Device   string   `json:"dev,omitempty"`
 	Confirm  *confirm `json:"cnf,omitempty"`
 	Metadata string   `json:"met,omitempty"`
+	Groups   string   `json:"grp,omitempty"`
 }
 
 // confirm is RFC 7800 §3.1 with the member of RFC 9449 §6.1.
@@ -113,7 +119,7 @@ func (s *Signer) Sign(c Claims) (string, error) {
 	}
 	p := payload{
 		Audience: c.Audience, Room: c.Room, Role: c.Role, Name: c.Name, ID: c.ID, Expires: c.Expires.Unix(),
-		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata,
+		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups,
 	}
 	if c.Proof != "" {
 		p.Confirm = &confirm{c.Proof}
@@ -176,7 +182,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 	}
 	c := Claims{
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),
-		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata,
+		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups,
 	}
 	if p.Confirm != nil {
 		c.Proof = p.Confirm.Thumbprint
