@@ -85,6 +85,9 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 	keys, resources := s.parts.Keys, s.parts.Resources
 	switch r.Op {
 	case wire.OpPing:
+		if who.Service != "" && s.parts.Consents != nil {
+			out.Consented, err = s.parts.Consents.HasConsent(ctx, who.Service)
+		}
 	case wire.OpCreateKeys:
 		out.Status = wire.StatusCreated
 		out.Keys, err = keys.CreateKeys(ctx, who, r.Count, r.Resource)

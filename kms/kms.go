@@ -118,6 +118,11 @@ type Config struct {
 	Now         func() time.Time // [time.Now]
 }
 
+// Consents reports the types of plaintext services that the organization consents to.
+type Consents interface {
+	HasConsent(ctx context.Context, service string) (bool, error)
+}
+
 // Parts is what a server asks.
 type Parts struct {
 	Keys      Keys
@@ -128,6 +133,7 @@ type Parts struct {
 	Abroad    Holder         // what KMSes of other domains hold; nil: its own users do not get that either
 	Peers     *x509.CertPool // who certifies other KMSes; nil: none may ask
 	Log       *slog.Logger   // [discards]
+	Consents  Consents       // nil: a ping reports no consent
 }
 
 // Server is a KMS. All methods may be called from any goroutine.

@@ -53,6 +53,7 @@ type Client struct {
 	identity *identity.Client
 	channel  *identity.Sealed
 	keys     *keyring
+	services *serviceChannel
 }
 
 // Connect signs in and connects to the organization's KMS.
@@ -77,7 +78,7 @@ func Connect(ctx context.Context, cfg Config) (_ *Client, err error) {
 			return nil, err
 		}
 	}
-	c := &Client{channel: &identity.Sealed{Domain: service.Domain, Roots: cfg.Roots, Dial: func(ctx context.Context) (link.Conn, error) {
+	c := &Client{services: new(serviceChannel), channel: &identity.Sealed{Domain: service.Domain, Roots: cfg.Roots, Dial: func(ctx context.Context) (link.Conn, error) {
 		return dialRelay(ctx, cfg, "identity", service.Domain)
 	}}}
 	if c.identity, err = identity.New(identity.Config{Domain: service.Domain, Key: cfg.Key, HTTP: c.channel}); err == nil {

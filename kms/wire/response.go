@@ -16,6 +16,8 @@ type Response struct {
 
 	Withdrawn []URI // resources on which somebody is authorised no more
 	Last      int   // number to ask for the next ones with
+
+	Consented bool // after a ping: the caller is a plaintext service whose type has consent
 }
 
 // Refusal returns the response that refuses a request.
@@ -89,6 +91,10 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 	w.uri("currentKeyUri", r.Current)
 	w.uris("resourceUris", r.Withdrawn)
 	w.count("last", r.Last)
+	if r.Consented {
+		w.name("consented")
+		w.raw("true")
+	}
 	w.raw("}")
 	out := w.pad(begin)
 	if len(out)-begin > MaxText {
@@ -139,6 +145,8 @@ func ParseResponse(text []byte) (*Response, error) {
 			r.Current = c.uri(name, Keys)
 		case "resourceUris":
 			r.Withdrawn = c.uris(name, MaxWithdrawn, Resources)
+		case "consented":
+			r.Consented = c.boolean(name)
 		case "last":
 			r.Last = c.integer(name, maxNumber)
 		default:

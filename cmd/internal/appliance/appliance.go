@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -145,6 +146,7 @@ type appliance struct {
 	public   *httpserver.Server
 	admin    *httpserver.Server
 	children []*run.Child
+	content  *contentHost    // nil without messaging
 	role     enrollment.Role // for the child services
 	stopping atomic.Bool
 }
@@ -212,7 +214,9 @@ func (a *appliance) start(ctx context.Context) error {
 	if err := a.shareServices(ctx); err != nil {
 		return err
 	}
-	openMessaging(a)
+	if err := openMessaging(a); err != nil {
+		return err
+	}
 	a.public = httpserver.OnMux(a.port, a.cert, a.ingress.newPublicHandler(a.meetings.handler), a.ingress.timeouts, a.log)
 	if err := startApplianceACME(a); err != nil {
 		return err
@@ -231,7 +235,7 @@ func (a *appliance) start(ctx context.Context) error {
 		a.meetings.identity.child = findChild(a.children, "identity")
 		a.group.Go("identity", a.meetings.identity.follower.Run)
 	}
-	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector) {
+	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector || a.content != nil) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
 	if err := attachSIPGateway(a); err != nil {
@@ -275,9 +279,11 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 	}
 	nodes := &clusterAdmin{a: a}
 	cfg := admin.Config{
-		Authorized:  adminToken.Matches,
-		Ready:       a.ready,
-		Services:    func() []string { return append(describeChildren(a.children), a.meetings.describeDatabase()...) },
+		Authorized: adminToken.Matches,
+		Ready:      a.ready,
+		Services: func() []string {
+			return slices.Concat(describeChildren(a.children), a.content.describe(), a.meetings.describeDatabase())
+		},
 		Metrics:     metrics.Handler(),
 		Conferences: a.meetings,
 		Recordings:  a.meetings,

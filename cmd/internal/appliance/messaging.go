@@ -29,16 +29,20 @@ func servesMessaging(cfg config.Config) bool {
 }
 
 // openMessaging adds the messaging API to the handler of the HTTPS port.
-func openMessaging(a *appliance) {
+func openMessaging(a *appliance) (err error) {
 	if !servesMessaging(a.cfg) {
-		return
+		return nil
 	}
 	m := &messaging{hub: hub.New()}
 	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub}}
+	if a.content, err = openContentHost(a, &service); err != nil {
+		return err
+	}
 	m.server = api.New(api.Config{
 		Service: spaces.New(service), Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
 		Authenticator: newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays),
 	})
+	a.content.hub.Register(m.server)
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
 	mux.Handle("/", a.meetings.handler)
@@ -53,6 +57,7 @@ func openMessaging(a *appliance) {
 		m.server.Close()
 		return nil
 	})
+	return nil
 }
 
 // messagingAuthenticator has its own memory of proofs, so that a busy conversation cannot keep a

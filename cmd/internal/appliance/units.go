@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,7 +35,7 @@ func describeUnits(cfg config.Config, dir string, log *slog.Logger) (specs []uni
 	if runsConnector(cfg.Recording) {
 		services = append(services, connectorService(cfg, dir))
 	}
-	for _, s := range services {
+	for _, s := range append(services, listContentServices(cfg, dir)...) {
 		s.Env = append(run.InheritedEnv(), s.Env...)
 		specs = append(specs, units.Spec{Service: s, SharedSockets: listSharedSockets(s), DataDir: dir, LogFormat: cfg.Log.Format, LogLevel: cfg.Log.Level})
 	}
@@ -48,6 +49,8 @@ func listSharedSockets(s supervisor.Service) []string {
 		return []string{datadir.KMSSocket(s.Dirs[0]), datadir.KMSAccountsSocket(s.Dirs[0])}
 	case "sip":
 		return []string{s.ReadySocket, sipAttachSocket(s.Dirs[0])}
+	case "content":
+		return slices.Sorted(maps.Values(listContentSockets(s.Dirs[0])))
 	case "identity":
 		return nil // they have a directory of their own
 	}

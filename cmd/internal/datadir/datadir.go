@@ -11,6 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
+	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
+	"github.com/sotto-edge/sotto/internal/messaging/index"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -64,7 +66,10 @@ const MigratedSuffix = ".migrated"
 func CoreStore(data string, cfg config.Config) store.Config {
 	return store.Config{
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
-		Domains:  []*store.Domain{signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, outbox.Domain},
+		Domains: []*store.Domain{
+			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, outbox.Domain,
+			contentlink.Domain, index.Domain,
+		},
 	}
 }
 

@@ -148,7 +148,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	}
 	defer func() { err = errors.Join(err, peers.close()) }()
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
-		Keys: keys, Resources: keys, Tokens: access.WithServices(users, keys), Gate: users,
+		Keys: keys, Resources: keys, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
 	}, identity)
 	if err != nil {

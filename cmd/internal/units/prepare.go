@@ -20,7 +20,7 @@ import (
 )
 
 // serviceDirs are the directories that child services have in a data directory.
-var serviceDirs = []string{"kms", "kms-seal", "identity", "identity-door", "recorder", "sip"}
+var serviceDirs = []string{"kms", "kms-seal", "identity", "identity-door", "recorder", "sip", "content"}
 
 // Config configures Prepare.
 type Config struct {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/sotto-edge/sotto/internal/reversehttp"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -60,7 +61,7 @@ type Hub struct {
 
 // gateway is one connected gateway.
 type gateway struct {
-	conn   *socketConn
+	conn   *reversehttp.Conn
 	client *http.ClientConn
 	dialIn DialIn // guarded by the Hub's lock
 }
@@ -178,9 +179,9 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // Accept has answered
 	}
-	ctx, g := context.WithoutCancel(r.Context()), &gateway{conn: newSocketConn(socket)}
+	ctx, g := context.WithoutCancel(r.Context()), &gateway{conn: reversehttp.WrapSocket(socket)}
 	defer g.conn.Close()
-	if g.client, err = openHTTP2(ctx, g.conn); err != nil || !h.add(g) {
+	if g.client, err = reversehttp.Open(ctx, g.conn); err != nil || !h.add(g) {
 		return
 	}
 	defer h.remove(g)

@@ -19,6 +19,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/reversehttp"
 )
 
 const (
@@ -213,7 +214,7 @@ func (l *Link) serveConnection(ctx context.Context, handler http.Handler) error 
 	l.cfg.Log.Info("sip: connected to the appliance", slog.String("url", l.cfg.URL))
 	l.connected.Store(true)
 	defer l.connected.Store(false)
-	serveHTTP2(ctx, newSocketConn(socket), handler)
+	reversehttp.Serve(ctx, reversehttp.WrapSocket(socket), handler)
 	return nil
 }
 

@@ -29,7 +29,6 @@ const (
 	adminPrefix = "/link/admin"
 
 	maxMessageBytes = 64 << 10
-	pingInterval    = 10 * time.Second
 )
 
 // DeriveToken returns the gateway token of the appliance or cluster with that seed.

@@ -1,0 +1,49 @@
+package messaging
+
+import (
+	"context"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+)
+
+// Query selects the messages that have all words of Text, in any inflection.
+type Query struct {
+	Text   string
+	Space  string    // ID; empty: all of the account's spaces
+	Sender string    // account; empty: any
+	Before time.Time // zero: no bound
+	Limit  int       // at most 50; the default is 20
+}
+
+// Hit is a message that matches a query.
+type Hit struct {
+	Message Message
+	Matches []string // the matching words as the message spells them, in Unicode NFKC
+}
+
+// Results is a page of hits, newest first.
+type Results struct {
+	Hits []Hit
+	Next time.Time // the Before of the next page; zero: there is none
+	// Incomplete means that the query reached the service's work limit, so matches may be missing.
+	Incomplete bool
+}
+
+// Search searches the spaces that the account belongs to now. It fails with ErrNoConsent unless the
+// organization has enabled search. A new message can be found shortly after it is sent.
+func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
+	var found wire.Hits
+	if err := c.Services().Call(ctx, wire.SearchService, wire.SearchOperation, wire.Query(query), &found); err != nil {
+		return Results{}, err
+	}
+	results := Results{Next: found.Next, Incomplete: found.Incomplete}
+	for _, hit := range found.Hits {
+		m, err := newSpace(c, wire.Space{ID: hit.Space, Domain: wire.DomainOf(c.account)}).decrypt(ctx, hit.Message)
+		if err != nil {
+			return Results{}, err
+		}
+		results.Hits = append(results.Hits, Hit{m, hit.Matches})
+	}
+	return results, nil
+}

@@ -1,0 +1,221 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/content"
+	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
+	"github.com/sotto-edge/sotto/internal/messaging/envelope"
+	"github.com/sotto-edge/sotto/internal/messaging/index"
+	"github.com/sotto-edge/sotto/internal/messaging/terms"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+)
+
+const (
+	maxMessageTerms = 1024
+	postingsBlock   = 8 // the postings of a message are padded to a multiple of it
+	// maxWritePostings bounds how long one write holds up the senders of messages.
+	maxWritePostings = 8192
+	maxAttempts      = 3
+	staleInterval    = time.Minute
+)
+
+// indexer keeps the segments up to date. It has no state but the cache, and the appliance refuses
+// the writes of an indexer that is behind another.
+type indexer struct {
+	env   content.Env
+	cache *countersCache
+}
+
+// consume uses a batch only to find the segments to update. It reads their messages again, because
+// postings must be added in the order of sequence numbers.
+func (x *indexer) consume(ctx context.Context, batch contentlink.Batch) error {
+	var numbers []int64
+	for _, m := range batch.Messages.Messages {
+		if m.Kind == wire.Text {
+			numbers = append(numbers, index.RefOf(batch.Space, m.Sequence).Number)
+		}
+	}
+	slices.Sort(numbers)
+	for _, number := range slices.Compact(numbers) {
+		if err := x.updateSegment(ctx, index.Ref{Space: batch.Space, Number: number}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rebuildStale removes the terms of expired messages from the counters, which the feed does not
+// announce.
+func (x *indexer) rebuildStale(ctx context.Context) error {
+	for after := ""; ctx.Err() == nil; {
+		stale, err := index.ListStale.Call(ctx, x.env.Core, after)
+		for _, s := range stale {
+			after, err = s.Space, errors.Join(err, x.updateSegment(ctx, s.Ref))
+		}
+		if err != nil && ctx.Err() == nil {
+			x.env.Log.Warn("stale index segments not rebuilt; retrying", "err", err)
+		}
+		if len(stale) == 0 || err != nil {
+			after = ""
+			select {
+			case <-time.After(staleInterval):
+			case <-ctx.Done():
+			}
+		}
+	}
+	return nil
+}
+
+func (x *indexer) updateSegment(ctx context.Context, ref index.Ref) (err error) {
+	for range maxAttempts {
+		if err = x.tryUpdate(ctx, ref); !contentlink.HasCode(err, wire.CodeConflict) {
+			break
+		}
+	}
+	if errors.Is(err, content.ErrUnreadable) { // the KMS does not know the space, or has disabled its keys
+		return nil
+	}
+	return err
+}
+
+func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref) error {
+	w, err := x.openSegment(ctx, ref)
+	if err != nil {
+		return err
+	}
+	through := (ref.Number + 1) * index.SegmentSize
+	for more := w.counters.last < through; more; {
+		messages, err := contentlink.ReadRange.Call(ctx, x.env.Core, contentlink.Range{Space: ref.Space, After: w.counters.last, Through: through})
+		if err != nil {
+			return err
+		}
+		for _, m := range messages {
+			if m.Sequence <= w.counters.last || m.Sequence > through {
+				return errors.New("search: the appliance returned a message out of order")
+			}
+			if err := w.addMessage(ctx, m); err != nil {
+				return err
+			}
+		}
+		more = len(messages) == wire.MaxPageSize
+	}
+	return w.flush(ctx, false)
+}
+
+// openSegment continues a segment, or starts it again if it is stale or is under a key that a removed
+// member has.
+func (x *indexer) openSegment(ctx context.Context, ref index.Ref) (*segmentWriter, error) {
+	resource, err := x.env.Keys.FetchResource(ctx, ref.Space)
+	if err != nil {
+		return nil, err
+	}
+	segments, err := index.ListSegments.Call(ctx, x.env.Core, []index.Ref{ref})
+	if err != nil {
+		return nil, err
+	}
+	w, current := &segmentWriter{indexer: x}, resource.Current.String()
+	if len(segments) > 0 && segments[0].Ref == ref {
+		if w.update.Segment = segments[0]; !segments[0].Stale {
+			loaded, err := x.cache.load(ctx, segments[:1])
+			if err != nil {
+				return nil, err
+			}
+			if c := loaded[0].counters; c != nil && c.keyURI == current {
+				w.counters = c.clone()
+				return w, nil
+			}
+		}
+	}
+	key, err := x.env.Keys.SpaceKey(ctx, ref.Space, current)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(key)
+	w.update = index.Update{Segment: index.Segment{Ref: ref, Stamp: w.update.Stamp}, Replace: w.update.Stamp != 0}
+	w.counters, err = newCounters(ref, current, key)
+	return w, err
+}
+
+// segmentWriter adds messages to one segment.
+type segmentWriter struct {
+	*indexer
+	counters *counters
+	update   index.Update
+	postings int // in update
+}
+
+// analyzeMessage returns the searchable words of a message.
+func analyzeMessage(m envelope.Message) []terms.Word { return terms.Analyze(m.Text) }
+
+func hashTerms(words []terms.Word) (ids []termID) {
+	for _, term := range terms.Distinct(words) {
+		ids = append(ids, hashTerm(term))
+	}
+	return ids
+}
+
+func (w *segmentWriter) addMessage(ctx context.Context, m wire.Message) error {
+	if w.postings >= maxWritePostings {
+		if err := w.flush(ctx, true); err != nil {
+			return err
+		}
+	}
+	w.counters.last = m.Sequence
+	if m.Content == nil {
+		return nil
+	}
+	plaintext, err := w.env.Keys.OpenMessage(ctx, w.update.Space, m)
+	if err != nil && !errors.Is(err, content.ErrUnreadable) {
+		return err
+	}
+	ids := hashTerms(analyzeMessage(plaintext))
+	entry := index.Entry{Sequence: m.Sequence, Revision: m.Revision, Postings: buildPostings(w.counters, ids[:min(len(ids), maxMessageTerms)])}
+	w.update.Entries, w.postings = append(w.update.Entries, entry), w.postings+len(entry.Postings)
+	created := m.Created.UnixMicro()
+	w.update.Oldest, w.update.Newest = min(cmp.Or(w.update.Oldest, created), created), max(w.update.Newest, created)
+	return nil
+}
+
+// buildPostings counts the terms of a message. Even one without terms gets postings: their removal
+// is what marks the segment as stale after an edit.
+func buildPostings(c *counters, ids []termID) (postings []index.Posting) {
+	filter := filterOf(ids)
+	for _, id := range ids {
+		label, pad := c.deriveLabel(id, c.increment(id))
+		postings = append(postings, index.Posting{Label: label, Value: int64(filter ^ pad)})
+	}
+	for len(postings) == 0 || len(postings)%postingsBlock != 0 {
+		var random [16]byte
+		_, _ = rand.Read(random[:]) // never fails
+		postings = append(postings, index.Posting{Label: int64(binary.BigEndian.Uint64(random[:])), Value: int64(binary.BigEndian.Uint64(random[8:]))})
+	}
+	slices.SortFunc(postings, func(a, b index.Posting) int { return cmp.Compare(a.Label, b.Label) })
+	return postings
+}
+
+// flush stores the added messages. A partial segment stays stale, so that it is completed after a
+// crash.
+func (w *segmentWriter) flush(ctx context.Context, partial bool) (err error) {
+	if len(w.update.Entries) == 0 && !w.update.Replace && !w.update.Stale {
+		return nil
+	}
+	w.update.Stale, w.update.Counters.Key = partial, w.counters.keyURI
+	if w.update.Counters.Data, err = w.counters.seal(); err != nil {
+		return err
+	}
+	if w.update.Stamp, err = index.Write.Call(ctx, w.env.Core, w.update); err != nil {
+		return err
+	}
+	if w.update.Stamp != 0 {
+		w.cache.put(w.update.Ref, cachedCounters{w.update.Stamp, w.counters.clone()})
+	}
+	w.update.Replace, w.update.Entries, w.postings = false, nil, 0
+	return nil
+}

@@ -1,0 +1,200 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/cmd/internal/content"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/internal/unixsock"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/ops"
+	"github.com/sotto-edge/sotto/kms/seal"
+)
+
+type contentCommand struct {
+	Enable contentEnable `cmd:"" help:"Consent to a plaintext service, such as search, and create its KMS account. Two officers must each run this."`
+	Status contentStatus `cmd:"" help:"Show the state of each service of a running content process."`
+	Serve  contentServe  `cmd:"" help:"Run the content process apart from the appliance. It can decrypt every message of the organization."`
+}
+
+type contentServe struct {
+	Dir         string `required:"" help:"Directory with the keys of the services' accounts." placeholder:"DIR"`
+	Domain      string `default:"localhost" help:"Domain of the KMS." placeholder:"DOMAIN"`
+	KMSRoots    string `name:"kms-roots" required:"" help:"CA certificates (PEM) trusted for the KMS." placeholder:"FILE"`
+	Server      string `and:"server" help:"URL of the appliance to connect to (default: the appliance that started this process connects to it)." placeholder:"URL"`
+	TokenFile   string `and:"server" type:"existingfile" help:"Copy of the appliance's messaging.content_token_file." placeholder:"FILE"`
+	ServerRoots string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
+}
+
+// Run serves until SIGINT or SIGTERM.
+func (c contentServe) Run(env environment) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	cfg := content.Config{Dir: c.Dir, Domain: c.Domain, KMSRootsFile: c.KMSRoots, ServerURL: c.Server, Services: listContentServices()}
+	if c.Server != "" {
+		if !strings.HasPrefix(c.Server, "https://") {
+			return fmt.Errorf("content: -server %q is not an https URL", c.Server)
+		}
+		text, err := os.ReadFile(c.TokenFile)
+		if err != nil {
+			return err
+		}
+		trust := &tls.Config{}
+		if c.ServerRoots != "" {
+			if trust.RootCAs, err = certfile.LoadPool(c.ServerRoots); err != nil {
+				return err
+			}
+		}
+		cfg.Token, cfg.Transport = strings.TrimSpace(string(text)), &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust}
+	}
+	if err := seal.Harden(); err != nil { // affects the whole process, which runs nothing else
+		return err
+	}
+	cfg.Log = service.NewLogger(env.err)
+	return content.Run(ctx, cfg)
+}
+
+type contentEnable struct {
+	kmsOpsFlags
+	Service string `arg:"" help:"Name of the service, such as search."`
+	Dir     string `help:"Directory for the service's key, if the content process runs apart from the appliance." placeholder:"DIR"`
+}
+
+// Run gives one officer's approval of both the account and the consent. It can be repeated.
+func (c contentEnable) Run(env environment) error {
+	definition, err := findContentService(c.Service)
+	if err != nil {
+		return err
+	}
+	if c.OfficerFile == "" {
+		return errors.New("content: -officer-file is required; `sotto kms officers add NAME` creates an officer's credential")
+	}
+	var accounts []keyring.Account
+	if err := c.call(env, "services", nil, &accounts); err != nil {
+		return err
+	}
+	dir, data, err := findContentDir(env, c.location, c.Dir)
+	if err != nil {
+		return err
+	}
+	key, err := loadContentKey(dir, c.Service)
+	if err != nil {
+		return err
+	}
+	account := keyring.Account{Name: content.AccountName(c.Service, key), Type: definition.Type, Key: key}
+	requested := slices.ContainsFunc(accounts, func(a keyring.Account) bool { return a.Name == account.Name })
+	if requested {
+		err = c.call(env, "services/agree", account, &empty{})
+	} else {
+		err = c.call(env, "services", account, &empty{})
+	}
+	consent := ops.Consent{Type: definition.Type, Allowed: true}
+	if err == nil {
+		err = c.call(env, "consents", consent, &consent)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(env.out, "account %s of type %s, public key %s\n", account.Name, account.Type, formatPublicKey(key))
+	if !requested || !consent.Allowed {
+		fmt.Fprintf(env.out, "requested; %s starts when another officer runs the same command\n", c.Service)
+		return nil
+	}
+	fmt.Fprintf(env.out, "%s is enabled; `sotto kms consent %s off` withdraws the consent\n", c.Service, definition.Type)
+	return c.startService(env, dir, data)
+}
+
+// startService tells the content process, or the appliance that starts it, of the new consent.
+func (c contentEnable) startService(env environment, dir, data string) error {
+	if err := supervisor.AsOwner(dir, func() error {
+		if err := os.Chtimes(content.KeyFile(dir, c.Service), time.Time{}, time.Now()); err != nil || c.Dir != "" {
+			return err
+		}
+		return atomicfile.Put(filepath.Join(dir, datadir.ContentEnabled), nil, 0o600)
+	}); err != nil || c.Dir != "" {
+		return err
+	}
+	if datadir.IsSeparated(data) {
+		fmt.Fprintln(env.out, "start the content process, unless it is running:\n  systemctl start sotto@content")
+	}
+	// The appliance also looks for the process at its next start and at the first request of a client.
+	if admin, err := (&ctlCommand{location: c.location}).adminClient(env); err == nil {
+		_, _ = admin.Do(http.MethodGet, "/readyz", nil)
+	}
+	return nil
+}
+
+func findContentService(name string) (content.Definition, error) {
+	var names []string
+	for _, d := range listContentServices() {
+		if names = append(names, d.Name); d.Name == name {
+			return d, nil
+		}
+	}
+	return content.Definition{}, fmt.Errorf("content: unknown service %q; the services are: %s", name, strings.Join(names, ", "))
+}
+
+// findContentDir returns the given directory, or that of the appliance's child with the appliance's.
+func findContentDir(env environment, appliance location, given string) (dir, data string, err error) {
+	if given != "" {
+		return given, "", nil
+	}
+	_, data, err = appliance.load(env)
+	return datadir.Content(data), data, err
+}
+
+// loadContentKey returns the public key of a service's account, and creates the key if there is none.
+func loadContentKey(dir, name string) (key ed25519.PublicKey, err error) {
+	if err := supervisor.AsOwner(filepath.Dir(dir), func() error { return atomicfile.Folder(dir) }); err != nil {
+		return nil, err
+	}
+	err = supervisor.AsOwner(dir, func() error {
+		seed, err := token.LoadSeed(content.KeyFile(dir, name))
+		if err == nil {
+			key = token.NewSigner(seed).Public()
+		}
+		return err
+	})
+	return key, err
+}
+
+type contentStatus struct {
+	location
+	Dir string `help:"Directory of a content process that runs apart from the appliance." placeholder:"DIR"`
+}
+
+// Run prints the states, and fails unless the process is ready.
+func (c contentStatus) Run(env environment) error {
+	dir, _, err := findContentDir(env, c.location, c.Dir)
+	if err != nil {
+		return err
+	}
+	client := http.Client{Transport: unixsock.Transport(filepath.Join(dir, datadir.ContentOpsSocket)), Timeout: 10 * time.Second}
+	response, err := client.Get("http://content/readyz")
+	if err != nil {
+		return fmt.Errorf("content: no process is running in %s; `sotto content enable` sets one up: %w", dir, cmp.Or(errors.Unwrap(err), err))
+	}
+	defer response.Body.Close()
+	if _, err := io.Copy(env.out, response.Body); err != nil || response.StatusCode == http.StatusOK {
+		return err
+	}
+	return failed{1}
+}

@@ -1,0 +1,13 @@
+package main
+
+import (
+	"github.com/sotto-edge/sotto/cmd/internal/content"
+	"github.com/sotto-edge/sotto/cmd/internal/content/search"
+)
+
+// listContentServices returns the plaintext services that a content process can host.
+func listContentServices() []content.Definition {
+	return []content.Definition{
+		search.Definition,
+	}
+}
