@@ -74,6 +74,11 @@ export const shots = {
   },
   dialIn: { path: room, scene: { dialIn }, act: (page) => page.waitForSelector('[data-action=dial-in]') },
   phone: { path: inside, scene: { dialIn, people: people(2), me: { host: true } }, act: openPhoneDialog },
+  callerKnocks: {
+    path: inside,
+    scene: { people: people(2), me: { host: true }, events: [['knocked', { knocker: { knock: 'k1', name: '+1 •••• 0199', since: 1, telephone: true } }]] },
+    act: (page) => page.waitForSelector('.lock[data-protection=encrypted]'),
+  },
   callers: {
     path: inside,
     scene: {

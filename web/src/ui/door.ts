@@ -29,7 +29,8 @@ export function knockStrip(app: App): View {
       const text = knocks.length === 1
         ? t(callers ? 'phone.knocked' : 'notice.knocked', { name: first.name })
         : t(callers ? 'phone.knocked.many' : 'door.many', { count: knocks.length, callers });
-      setText(words, callers && encryption.mode === 'encrypted' ? t('phone.knocked.encrypted', { text }) : text);
+      const warn = callers > 0 && encryption.mode === 'encrypted' && panel !== 'people'; // the list has its own warning
+      setText(words, warn ? t('phone.knocked.encrypted', { text }) : text);
       setText(admit, t(knocks.length === 1 ? 'door.admit' : 'door.admit.all'));
       look.hidden = panel === 'people';
     },
@@ -39,7 +40,8 @@ export function knockStrip(app: App): View {
 /** In the roster: everybody who waits, one by one. */
 export function waitingList(app: App): View {
   const list = h('ul', { label: t('door.waiting') });
-  const element = h('section', { class: 'waiting', hidden: true }, h('h3', {}, t('door.waiting')), list);
+  const warning = h('p', { class: 'help' }, t('phone.dial.keys'));
+  const element = h('section', { class: 'waiting', hidden: true }, h('h3', {}, t('door.waiting')), list, warning);
   const rows = new Map<string, HTMLElement>();
   const row = ({ knock, name, telephone }: Knocker): HTMLElement => {
     const away = t('door.away', { name });
@@ -51,7 +53,8 @@ export function waitingList(app: App): View {
   };
   return {
     element,
-    update({ knocks }) {
+    update({ knocks, encryption }) {
+      warning.hidden = encryption.mode !== 'encrypted' || !knocks.some((k) => k.telephone);
       element.hidden = knocks.length === 0;
       for (const id of rows.keys()) if (!knocks.some((k) => k.knock === id)) rows.delete(id);
       setChildren(list, knocks.map((k) => {
