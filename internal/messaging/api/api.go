@@ -125,7 +125,9 @@ func Register[I, O any](s *Server, op huma.Operation, handle func(ctx context.Co
 		op.MaxBodyBytes = maxBodyBytes
 	}
 	problem := s.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[wire.Problem](), true, "")
-	op.Responses = map[string]*huma.Response{}
+	if op.Responses == nil {
+		op.Responses = map[string]*huma.Response{}
+	}
 	for _, status := range []string{"4XX", "5XX"} {
 		op.Responses[status] = &huma.Response{Description: "Error", Content: map[string]*huma.MediaType{"application/problem+json": {Schema: problem}}}
 	}

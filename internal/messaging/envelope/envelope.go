@@ -57,6 +57,7 @@ type Message struct {
 	Text     string   `json:"text"` // Markdown
 	Mentions []string `json:"mentions,omitempty"`
 	Meeting  string   `json:"meeting,omitempty"` // URL of a meeting that the sender has started
+	Files    []File   `json:"files,omitempty"`
 }
 
 // Title is the plaintext of a title.

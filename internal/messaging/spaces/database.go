@@ -42,6 +42,7 @@ type Change struct {
 	Space    wire.Space
 	Previous *wire.Message // nil: the message is new
 	Message  wire.Message
+	Files    []string // IDs of the uploads that a new message claims
 }
 
 // Config configures the services of this package.
@@ -90,6 +91,7 @@ type transaction struct {
 	now        time.Time
 	deliveries []delivery
 	recipients []string // nil: not read yet
+	files      []string // of the message that is being appended
 }
 
 type delivery struct {

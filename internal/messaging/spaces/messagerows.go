@@ -120,7 +120,7 @@ func (t *transaction) replaceMessage(previous, m wire.Message) (_ wire.Message, 
 
 func (t *transaction) announce(previous *wire.Message, m wire.Message) error {
 	for _, observe := range t.cfg.Observers {
-		if err := observe(t.Tx, Change{Space: t.space, Previous: previous, Message: m}); err != nil {
+		if err := observe(t.Tx, Change{Space: t.space, Previous: previous, Message: m, Files: t.files}); err != nil {
 			return err
 		}
 	}

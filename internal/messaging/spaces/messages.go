@@ -39,6 +39,7 @@ func (s Messages) Send(ctx context.Context, actor, space string, in wire.NewMess
 		if err := t.countReply(in.Thread); err != nil {
 			return err
 		}
+		t.files = in.Files
 		out, err = t.appendMessage(wire.Message{ID: in.ID, Kind: wire.Text, Thread: in.Thread, Content: &in.Content, Accounts: in.Mentions})
 		return err
 	})

@@ -18,6 +18,11 @@ const (
 	CodeRateLimited  = "rate_limited"
 	CodeUnavailable  = "unavailable"
 	CodeInternal     = "internal"
+
+	CodeFilePolicy    = "file_policy"
+	CodeQuotaExceeded = "quota_exceeded"
+	CodeNoFileStorage = "no_file_storage"
+	CodeUploadMissing = "upload_missing"
 )
 
 var statusOfCode = map[string]int{
@@ -26,6 +31,9 @@ var statusOfCode = map[string]int{
 	CodeStaleEpoch: http.StatusConflict, CodeTooLarge: http.StatusRequestEntityTooLarge,
 	CodeRateLimited: http.StatusTooManyRequests, CodeUnavailable: http.StatusServiceUnavailable,
 	CodeInternal: http.StatusInternalServerError,
+
+	CodeFilePolicy: http.StatusForbidden, CodeQuotaExceeded: http.StatusForbidden, CodeNoFileStorage: http.StatusForbidden,
+	CodeUploadMissing: http.StatusConflict,
 }
 
 // Problem is an error response (RFC 9457).

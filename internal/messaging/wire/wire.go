@@ -159,6 +159,7 @@ type NewMessage struct {
 	Thread   int64    `json:"thread,omitempty" minimum:"0"`
 	Content  Sealed   `json:"content"`
 	Mentions []string `json:"mentions,omitempty" maxItems:"100"`
+	Files    []string `json:"files,omitempty" maxItems:"20" doc:"IDs of your complete uploads to this space: the files and their previews."`
 }
 
 // Edit replaces the content of a message.
