@@ -104,10 +104,13 @@ func Certificate(cfg Config) ([][]byte, crypto.Signer, error) {
 
 // certify makes the certificate if there is none. The key goes first: without a certificate it is made anew.
 func certify(cfg Config, now time.Time) error {
-	if _, err := os.Stat(cfg.CertFile); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(cfg.CertFile); err == nil {
+		return backdateCertificate(cfg, now)
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	chain, signer, err := channel.SelfSigned(cfg.Domain, now.Add(-skew), now.Add(selfSigned))
+	from, until := chooseValidity(now)
+	chain, signer, err := channel.SelfSigned(cfg.Domain, from, until)
 	if err != nil {
 		return fmt.Errorf("server identity: %w", err)
 	}
