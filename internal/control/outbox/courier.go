@@ -181,6 +181,9 @@ func (c *courier) settle(tx *store.Tx, s *state, e event, r result, now time.Tim
 			_, err = tx.Exec(postponeEvent, store.Micros(now.Add(addJitter(retrySchedule[e.attempts]))), e.attempts+1, c.id(), e.id)
 		}
 	}
+	if err == nil {
+		now, err = tx.RetentionTime(now)
+	}
 	// The time in which the appliance was down does not count against the receiver.
 	if limit := store.Micros(now.Add(-retention)); err == nil && s.failingSince < limit {
 		var expired int64

@@ -156,11 +156,15 @@ func (o *Outbox) write(ctx context.Context) {
 }
 
 func (o *Outbox) deleteAbandoned(tx *store.Tx) error {
+	now, err := tx.RetentionTime(time.Now())
+	if err != nil {
+		return err
+	}
 	abandoned := map[string]bool{}
-	_, err := store.All(tx, listQueues, nil, func(row store.Row) (endpoint string, err error) {
+	_, err = store.All(tx, listQueues, nil, func(row store.Row) (endpoint string, err error) {
 		var newest int64
 		err = row.Scan(&endpoint, &newest)
-		abandoned[endpoint] = time.Since(store.Time(newest)) > abandonedAfter
+		abandoned[endpoint] = now.Sub(store.Time(newest)) > abandonedAfter
 		return endpoint, err
 	})
 	for _, c := range o.couriers {
