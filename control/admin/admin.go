@@ -37,6 +37,9 @@ type Config struct {
 	// Services returns a line about each process that the appliance runs beside itself, for /readyz: what is wrong with one of them does
 	// not keep meetings from being opened here.
 	Services func() []string
+	// Faults returns a line for each fault, for /readyz, and whether one of them must take the node
+	// out of a load balancer. It may be nil.
+	Faults func() (lines []string, unready bool)
 	// Metrics serves /metrics.
 	Metrics http.Handler
 	// Conferences, Recordings, Tokens and Relay are what the API shows and
@@ -125,13 +128,7 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { text(w, http.StatusOK, "ok") })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if err := cfg.Ready(); err != nil {
-			text(w, http.StatusServiceUnavailable, err.Error())
-			return
-		}
-		text(w, http.StatusOK, strings.Join(append([]string{"ok"}, cfg.Services()...), "\n"))
-	})
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { serveReadiness(w, r, cfg) })
 	mux.Handle("GET /metrics", cfg.Metrics)
 	mux.Handle("/admin/", guard(protected, cfg, log))
 	pass(mux, cfg.Identity, "organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys")

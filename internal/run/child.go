@@ -39,6 +39,8 @@ type ChildConfig struct {
 	// Ready says why the child does not do its work now; nil if it does. It is asked every second. Nil: it is ready once it runs.
 	Ready func(ctx context.Context) error
 	Log   *slog.Logger // gets the child's own lines, too
+	// Prepare, if not nil, runs before each start. Its error is logged and does not prevent the start.
+	Prepare func() error
 	// Out is where the child writes what is for people; it does not pass through this process. Nil: nowhere.
 	Out *os.File
 }
@@ -62,6 +64,8 @@ type ChildState struct {
 	Since  time.Time
 	Starts int
 	Why    error // that it is not ready; nil: it is
+
+	Crashes Crashes
 }
 
 var errStarting = errors.New("child has not started yet")
@@ -104,7 +108,7 @@ func (c *Child) Run(ctx context.Context) error {
 		if err == nil {
 			err = errors.New("child exited")
 		}
-		c.set(func(s *ChildState) { s.PID, s.Why = 0, err })
+		c.set(func(s *ChildState) { s.PID, s.Why, s.Crashes = 0, err, s.Crashes.Add(err.Error(), time.Since(begin)) })
 		c.log.Error("child exited, restarting", "err", err)
 		if !again.Wait(ctx, time.Since(begin)) {
 			return nil
@@ -114,6 +118,11 @@ func (c *Child) Run(ctx context.Context) error {
 
 // live is one process, from its start to its end.
 func (c *Child) live(ctx context.Context) error {
+	if c.cfg.Prepare != nil {
+		if err := c.cfg.Prepare(); err != nil {
+			c.log.Warn("cannot prepare the files of a child", "err", err)
+		}
+	}
 	seen, held, err := os.Pipe()
 	if err != nil {
 		return err
@@ -134,7 +143,6 @@ func (c *Child) live(ctx context.Context) error {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(c.cfg.User), Gid: uint32(c.cfg.User)}
 	}
 	said := &logLines{log: c.log}
-	defer said.flush()
 	cmd.Stderr = said
 	if c.cfg.Out != nil {
 		cmd.Stdout = c.cfg.Out
@@ -155,6 +163,9 @@ func (c *Child) live(ctx context.Context) error {
 	err = cmd.Wait()
 	stop()
 	probe.Wait()
+	if said.flush(); err != nil && said.failure != "" {
+		return fmt.Errorf("%w: %s", err, said.failure)
+	}
 	return err
 }
 

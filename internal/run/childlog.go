@@ -5,17 +5,21 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"strings"
 	"time"
 )
 
 // longestLine is how much of a line of a child is kept together.
 const longestLine = 64 << 10
 
+const maxFailureBytes = 500
+
 // logLines passes on what a child writes: lines as slog.JSONHandler makes them as what they were, others, such as the trace of a crash,
 // as errors.
 type logLines struct {
-	log  *slog.Logger
-	rest []byte
+	log     *slog.Logger
+	rest    []byte
+	failure string // the last line that reports a fatal error
 }
 
 // Write implements io.Writer.
@@ -45,11 +49,19 @@ func (l *logLines) pass(line []byte) {
 	}
 	r, ok := parseRecord(line)
 	if !ok {
+		l.noteFailure(string(line))
 		l.log.Error("unstructured child output", "line", string(line))
 		return
 	}
 	if h := l.log.Handler(); h.Enabled(context.Background(), r.Level) {
 		_ = h.Handle(context.Background(), r) // as slog.Logger does
+	}
+}
+
+// noteFailure keeps the line if it is the error that ends a command, or the first line of a crash.
+func (l *logLines) noteFailure(line string) {
+	if text, ok := strings.CutPrefix(line, "sotto: "); ok || strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
+		l.failure = strings.ToValidUTF8(text[:min(len(text), maxFailureBytes)], "")
 	}
 }
 

@@ -26,9 +26,19 @@ func InheritedEnv() (env []string) {
 	return env
 }
 
+// Forwarder is the standard error of a process that supervises itself.
+type Forwarder interface {
+	io.Writer
+	// Failure returns the fatal error that the command has written, if any.
+	Failure() string
+}
+
+// Failure implements Forwarder.
+func (l *logLines) Failure() string { return l.failure }
+
 // SuperviseSelf makes this process behave as a Child. It returns the writer to use as standard
 // error, which forwards to log, and a closer that ends the context of UntilSignal.
-func SuperviseSelf(log *slog.Logger) (stderr io.Writer, stop io.Closer, err error) {
+func SuperviseSelf(log *slog.Logger) (stderr Forwarder, stop io.Closer, err error) {
 	seen, held, err := os.Pipe()
 	if err != nil {
 		return nil, nil, err

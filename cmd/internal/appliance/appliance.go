@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -225,7 +226,8 @@ func (a *appliance) start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
 	}
-	a.admin = a.ingress.newAdminServer(adminPort, adminCert, a.adminHandler(adminToken, metrics))
+	faults := newFaultMonitor(a)
+	a.admin = a.ingress.newAdminServer(adminPort, adminCert, a.adminHandler(adminToken, metrics, faults))
 	a.meetings.url = a.url() // only known now, because the port may be 0
 	if err := a.startServicesAndBackups(metrics); err != nil {
 		return err
@@ -242,6 +244,7 @@ func (a *appliance) start(ctx context.Context) error {
 		return err
 	}
 	superviseLiveStreams(a)
+	a.group.Go("fault monitor", faults.Run)
 	a.group.Go("database monitor", a.meetings.database.Run)
 	a.group.Go("https certificate", a.cert.Watch)
 	a.group.Go("admin certificate", adminCert.Watch)
@@ -272,7 +275,7 @@ func listenHTTPS(sockets *upgrade.Sockets, cfg config.Config, cert *tlscert.Sour
 	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
 }
 
-func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) http.Handler {
+func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics, faults *health.Monitor) http.Handler {
 	var identityAPI http.Handler
 	if a.meetings.identity != nil {
 		identityAPI = a.meetings.identity.admin
@@ -281,6 +284,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics) 
 	cfg := admin.Config{
 		Authorized: adminToken.Matches,
 		Ready:      a.ready,
+		Faults:     func() ([]string, bool) { return describeFaults(faults) },
 		Services: func() []string {
 			return slices.Concat(describeChildren(a.children), a.content.describe(), a.meetings.describeDatabase())
 		},

@@ -29,7 +29,7 @@ func Examine(cfg config.Config, dir, version string) []doctor.Line {
 		examined.Services = examineServices(cfg, dir)
 	}
 	examined.Backups = examineBackups(cfg, dir)
-	return withClusterChecks(withACMECheck(doctor.Examine(examined), cfg, dir), cfg, dir, version)
+	return withClusterChecks(withFaultChecks(withACMECheck(doctor.Examine(examined), cfg, dir), cfg, dir), cfg, dir, version)
 }
 
 // examineEngine opens the TURN engine that serve would choose, and closes it again.

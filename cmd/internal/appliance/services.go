@@ -108,6 +108,7 @@ func startServices(group *run.Group, all []supervisor.Service, dir string, termi
 			log.Warn("service runs as root: other users cannot traverse a parent of the data directory, or this process lacks the capabilities to switch users", "process", s.Name, "data", dir)
 		}
 		cfg := run.ChildConfig{Name: s.Name, Args: s.Args, Env: s.Env, User: uid, Ready: newServiceProbe(s, dir).Check, Log: log}
+		cfg.Prepare = func() error { return s.AdoptFiles(uid) }
 		if s.Console {
 			cfg.Out, _ = terminal.(*os.File) // nil if the output is not a file
 		}

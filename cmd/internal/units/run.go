@@ -75,7 +75,9 @@ func Run(file string, stderr io.Writer, serve func(args []string, stderr io.Writ
 		p.followAppliance(ctx)
 		return stop.Close()
 	})
+	recordEnd := recordStart(runRecordFile(spec.DataDir, spec.Name))
 	serve(spec.Args, forwarder)
+	recordEnd(forwarder.Failure())
 	return group.Stop()
 }
 

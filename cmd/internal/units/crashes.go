@@ -1,0 +1,62 @@
+package units
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+// runRecord is the file by which the appliance learns that systemd keeps restarting a service. A
+// service writes it when it starts and removes it when it stops without an error.
+type runRecord struct {
+	StartedAt time.Time   `json:"started_at"`
+	Crashes   run.Crashes `json:"crashes"` // before this start
+	Failure   string      `json:"failure"` // the error that ended this run; empty after a panic or a kill
+}
+
+func runRecordFile(data, name string) string {
+	return filepath.Join(datadir.Published(data, name), "run.json")
+}
+
+func readRunRecord(file string) (r runRecord, ok bool) {
+	text, err := atomicfile.Read(file, 64<<10)
+	return r, err == nil && json.Unmarshal(text, &r) == nil
+}
+
+// recordStart writes the record of this run, and returns the function that completes it with the
+// run's error message. Failures are ignored: the service must start on a full disk too.
+func recordStart(file string) (recordEnd func(failure string)) {
+	record := runRecord{StartedAt: time.Now()}
+	if last, ok := readRunRecord(file); ok {
+		if last.Failure == "" {
+			last.Failure = "the process ended abnormally"
+		}
+		record.Crashes = last.Crashes.Add(last.Failure, record.StartedAt.Sub(last.StartedAt).Abs())
+	}
+	write := func() {
+		if text, err := json.Marshal(record); err == nil {
+			_ = putPublic(file, text)
+		}
+	}
+	write()
+	return func(failure string) {
+		if record.Failure = failure; failure == "" {
+			_ = os.Remove(file)
+		} else {
+			write()
+		}
+	}
+}
+
+// AddCrashes completes the state of a service that runs in a unit with its recent crashes.
+func AddCrashes(state run.ChildState, data string) run.ChildState {
+	if record, ok := readRunRecord(runRecordFile(data, state.Name)); ok && time.Since(record.StartedAt).Abs() < run.StableAfter {
+		state.Since, state.Crashes = record.StartedAt, record.Crashes
+	}
+	return state
+}

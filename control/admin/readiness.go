@@ -1,0 +1,32 @@
+package admin
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// serveReadiness answers GET /readyz. A fault that leaves meetings running does not change the
+// status, because a load balancer would cut off their participants; ?strict asks for a 503 anyway.
+func serveReadiness(w http.ResponseWriter, r *http.Request, cfg Config) {
+	var faults []string
+	var unready bool
+	if cfg.Faults != nil {
+		faults, unready = cfg.Faults()
+	}
+	if err := cfg.Ready(); err != nil {
+		text(w, http.StatusServiceUnavailable, strings.Join(append([]string{err.Error()}, faults...), "\n"))
+		return
+	}
+	status, verdict := http.StatusOK, "ok"
+	if len(faults) > 0 {
+		verdict = "degraded"
+	}
+	if unready {
+		verdict = "not ready"
+	}
+	if unready || len(faults) > 0 && r.URL.Query().Has("strict") {
+		status = http.StatusServiceUnavailable
+	}
+	text(w, status, strings.Join(slices.Concat([]string{verdict}, cfg.Services(), faults), "\n"))
+}
