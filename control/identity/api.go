@@ -70,7 +70,7 @@ func (s *Service) routes() http.Handler {
 func operation(id, method, path, summary string, want needs, status int, errors ...int) huma.Operation {
 	op := huma.Operation{
 		OperationID: id, Method: method, Path: path, Summary: summary, DefaultStatus: status, Errors: errors, MaxBodyBytes: maxBody,
-		Metadata: map[string]any{needsKey: want},
+		Metadata: map[string]any{needsKey: want}, Security: []map[string][]string{}, // empty: public
 	}
 	switch want.level {
 	case proven:

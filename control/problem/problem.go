@@ -69,8 +69,11 @@ func Transformer(hint string) huma.Transformer {
 	}
 }
 
-// Describe adds to a description what Transformer adds to the bodies.
+// Describe adds to a description what Transformer adds to the bodies, and a server if it names none.
 func Describe(api *huma.OpenAPI) {
+	if len(api.Servers) == 0 {
+		api.Servers = []*huma.Server{{URL: "/"}}
+	}
 	model := api.Components.Schemas.Map()["ErrorModel"]
 	model.Properties["code"] = &huma.Schema{Type: huma.TypeString, Description: "Stable, machine-readable error code."}
 	model.Properties["hint"] = &huma.Schema{Type: huma.TypeString, Description: "How to resolve the error."}
