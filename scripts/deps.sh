@@ -41,6 +41,8 @@ fi
 
 if [ "${1:-}" = operations ]; then
   apt_packages+=(caddy) # reverse proxy recipe
+  [ -d .tools/redocly/node_modules ] || npm install --prefix .tools/redocly --no-audit --no-fund @redocly/cli@2.83.0 # OpenAPI linter
+  apt_packages+=(prometheus) # alert rules and dashboard
   apt_packages+=(pgbouncer rsyslog rsyslog-gnutls) # connection pooler, receiver of the audit log
   apt_packages+=(debootstrap systemd-container skopeo openssh-client zsh fish) # the files of `make dist`
   [ -x .tools/helm/bin/helm ] || micromamba create -q -y -p "$PWD/.tools/helm" -c conda-forge kubernetes-helm ||

@@ -58,6 +58,9 @@ func (r *release) writeDeb(t target, generated map[string][]byte) error {
 	add(source("systemd/sysusers.conf"), "/usr/lib/sysusers.d/sotto.conf", files.TypeFile, 0o644)
 	add(source("systemd/sysctl.conf"), "/usr/lib/sysctl.d/09-sotto.conf", files.TypeFile, 0o644)
 	add(source("debian/sotto.toml"), "/etc/sotto/sotto.toml", files.TypeConfigNoReplace, 0o640)
+	for _, name := range []string{"alerts.yml", "dashboard.json"} {
+		add(filepath.Join(r.root, "deploy/monitoring", name), "/usr/share/sotto/monitoring/"+name, files.TypeFile, 0o644)
+	}
 	add(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/sotto/copyright", files.TypeFile, 0o644)
 
 	info := nfpm.WithDefaults(&nfpm.Info{

@@ -22,7 +22,7 @@ const (
 
 // Stats counts since the start.
 type Stats struct {
-	Sockets    int64 `metric:"sockets" help:"Authenticated event sockets."`
+	Sockets    int   `metric:"sockets" help:"Authenticated event sockets."`
 	Deliveries int64 `metric:"deliveries_total" help:"Events queued for sockets."`
 	Overflows  int64 `metric:"overflows_total" help:"Sockets closed because the client did not read its events."`
 	Resyncs    int64 `metric:"resyncs_total" help:"Times that all clients were told to catch up, because events of another node may have been lost."`

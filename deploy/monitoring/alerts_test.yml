@@ -1,0 +1,438 @@
+# promtool test rules alerts_test.yml
+rule_files: [alerts.yml]
+tests:
+  - name: SottoDown
+    interval: 1m
+    input_series:
+      - {series: 'up{job="sotto"}', values: '1 0x40'}
+    alert_rule_test:
+      - alertname: SottoDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: "sotto"}
+            exp_annotations: {summary: "The admin listener does not answer.", description: "Check the process, its log and server.admin_allow."}
+  - name: SottoDown is quiet
+    interval: 1m
+    input_series:
+      - {series: 'up{job="sotto"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoDown
+        eval_time: 30m
+  - name: SottoDatabaseUnavailable
+    interval: 1m
+    input_series:
+      - {series: 'sotto_store_available', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoDatabaseUnavailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "The database is unavailable; new meetings and messages are refused.", description: "Check that PostgreSQL has a primary."}
+  - name: SottoDatabaseUnavailable is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_store_available', values: '1 0 1x38'}
+    alert_rule_test:
+      - alertname: SottoDatabaseUnavailable
+        eval_time: 30m
+  - name: SottoServiceNotReady
+    interval: 1m
+    input_series:
+      - {series: 'sotto_service_ready{service="kms"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoServiceNotReady
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, service: "kms"}
+            exp_annotations: {summary: "The kms service is not ready.", description: "/readyz and sotto doctor name the cause."}
+  - name: SottoServiceNotReady is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_service_ready{service="kms"}', values: '0 1x40'}
+    alert_rule_test:
+      - alertname: SottoServiceNotReady
+        eval_time: 30m
+  - name: SottoServiceRestarting
+    interval: 1m
+    input_series:
+      - {series: 'sotto_service_starts_total{service="kms"}', values: '1+1x40'}
+    alert_rule_test:
+      - alertname: SottoServiceRestarting
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, service: "kms"}
+            exp_annotations: {summary: "The kms service keeps restarting.", description: "Read the log lines of that process."}
+  - name: SottoServiceRestarting is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_service_starts_total{service="kms"}', values: '1x20 2x20'}
+    alert_rule_test:
+      - alertname: SottoServiceRestarting
+        eval_time: 30m
+  - name: SottoBackupsFailing
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_failures{service="core"}', values: '3x40'}
+    alert_rule_test:
+      - alertname: SottoBackupsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, service: "core"}
+            exp_annotations: {summary: "Backups of core are failing.", description: "place is the position in backup.to; the log has the cause."}
+  - name: SottoBackupsFailing is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_failures{service="core"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoBackupsFailing
+        eval_time: 30m
+  - name: SottoBackupTooOld
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_made_timestamp_seconds{service="core"}', values: '-200000x40'}
+    alert_rule_test:
+      - alertname: SottoBackupTooOld
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, service: "core"}
+            exp_annotations: {summary: "The last backup of core is more than two days old.", description: "The log has the cause."}
+  - name: SottoBackupTooOld is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_made_timestamp_seconds{service="core"}', values: '-200000x40'}
+      - {series: 'sotto_backup_made_timestamp_seconds{service="core",instance="b"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoBackupTooOld
+        eval_time: 30m
+  - name: SottoBackupUnverified
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_proved_timestamp_seconds{service="core"}', values: '-3000000x40'}
+    alert_rule_test:
+      - alertname: SottoBackupUnverified
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, service: "core"}
+            exp_annotations: {summary: "No test restore of core has succeeded for a month.", description: "The log has the cause."}
+  - name: SottoBackupUnverified is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_backup_proved_timestamp_seconds{service="core"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoBackupUnverified
+        eval_time: 30m
+  - name: SottoShardSaturated
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_shards_busy_seconds_total{shard="0"}', values: '0+55x40'}
+      - {series: 'sotto_sfu_shards_lifetime_seconds_total{shard="0"}', values: '0+60x40'}
+    alert_rule_test:
+      - alertname: SottoShardSaturated
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, shard: "0"}
+            exp_annotations: {summary: "Media shard 0 uses more than 80 % of its core.", description: "Add cores or nodes."}
+  - name: SottoShardSaturated is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_shards_busy_seconds_total{shard="0"}', values: '0+40x40'}
+      - {series: 'sotto_sfu_shards_lifetime_seconds_total{shard="0"}', values: '0+60x40'}
+    alert_rule_test:
+      - alertname: SottoShardSaturated
+        eval_time: 30m
+  - name: SottoPacketsDropped
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_socket_receive_drops_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_socket_send_drops_total', values: '0+400x40'}
+      - {series: 'sotto_sfu_transport_no_buffer_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_shards_link_drops_total{shard="0"}', values: '0+400x40'}
+    alert_rule_test:
+      - alertname: SottoPacketsDropped
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The node drops media packets.", description: "Raise net.core.rmem_max and wmem_max, or reduce the load."}
+  - name: SottoPacketsDropped is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_socket_receive_drops_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_socket_send_drops_total', values: '0+400x40'}
+      - {series: 'sotto_sfu_transport_no_buffer_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_shards_link_drops_total{shard="0"}', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoPacketsDropped
+        eval_time: 30m
+  - name: SottoPoorMediaQuality
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_quality_score_bucket{way="slot",le="3"}', values: '0+120x40'}
+      - {series: 'sotto_sfu_quality_score_count{way="slot"}', values: '0+600x40'}
+    alert_rule_test:
+      - alertname: SottoPoorMediaQuality
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, way: "slot"}
+            exp_annotations: {summary: "More than a tenth of the received tracks have a poor quality score.", description: "Check the uplink of the node, and the drop and shard alerts."}
+  - name: SottoPoorMediaQuality is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_quality_score_bucket{way="slot",le="3"}', values: '0+60x40'}
+      - {series: 'sotto_sfu_quality_score_count{way="slot"}', values: '0+60x40'}
+    alert_rule_test:
+      - alertname: SottoPoorMediaQuality
+        eval_time: 30m
+  - name: SottoNodeFailed
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_nodes_failed', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoNodeFailed
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "A node of the cluster does not respond.", description: "sotto ctl node list names it."}
+  - name: SottoNodeFailed is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_nodes_failed', values: '0 1 0x38'}
+    alert_rule_test:
+      - alertname: SottoNodeFailed
+        eval_time: 30m
+  - name: SottoClusterNotRedundant
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_redundant', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoClusterNotRedundant
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Meetings would not survive the loss of a node.", description: "sotto doctor names what is missing."}
+  - name: SottoClusterNotRedundant is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_redundant', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoClusterNotRedundant
+        eval_time: 30m
+  - name: SottoNodeCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_certificate_expiry_timestamp_seconds', values: '86400x40'}
+    alert_rule_test:
+      - alertname: SottoNodeCertificateExpiring
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The node certificate expires within two weeks.", description: "Its renewal is failing; the log has the cause."}
+  - name: SottoNodeCertificateExpiring is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_certificate_expiry_timestamp_seconds', values: '9000000x40'}
+    alert_rule_test:
+      - alertname: SottoNodeCertificateExpiring
+        eval_time: 30m
+  - name: SottoConnectionFlood
+    interval: 1m
+    input_series:
+      - {series: 'sotto_http_connections_refused_total', values: '0+6000x40'}
+      - {series: 'sotto_port_refused_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoConnectionFlood
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Connection limits are refusing clients.", description: "The log names the sources; filter them upstream."}
+  - name: SottoConnectionFlood is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_http_connections_refused_total', values: '0+6x40'}
+      - {series: 'sotto_port_refused_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoConnectionFlood
+        eval_time: 30m
+  - name: SottoPacketFlood
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_transport_unknown_address_total', values: '0+600000x40'}
+      - {series: 'sotto_sfu_transport_bad_ufrag_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_transport_auth_failed_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_transport_plain_limited_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoPacketFlood
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The media port receives a flood of unauthenticated packets.", description: "They are dropped; filter upstream if the link fills."}
+  - name: SottoPacketFlood is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sfu_transport_unknown_address_total', values: '0+600x40'}
+      - {series: 'sotto_sfu_transport_bad_ufrag_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_transport_auth_failed_total', values: '0+0x40'}
+      - {series: 'sotto_sfu_transport_plain_limited_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoPacketFlood
+        eval_time: 30m
+  - name: SottoTURNAbuse
+    interval: 1m
+    input_series:
+      - {series: 'sotto_turn_dropped_rate_limited_total', values: '0+0x40'}
+      - {series: 'sotto_turn_auth_wrong_password_total', values: '0+600x40'}
+      - {series: 'sotto_turn_auth_unknown_user_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoTURNAbuse
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "TURN is being flooded, or its credentials guessed.", description: "Enable turn.guard, and add the sources to turn.deny_sources."}
+  - name: SottoTURNAbuse is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_turn_dropped_rate_limited_total', values: '0+600x40'}
+      - {series: 'sotto_turn_auth_wrong_password_total', values: '0+6x40'}
+      - {series: 'sotto_turn_auth_unknown_user_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoTURNAbuse
+        eval_time: 30m
+  - name: SottoAdminAccessRefused
+    interval: 1m
+    input_series:
+      - {series: 'sotto_http_admin_refused_total', values: '0+1x40'}
+    alert_rule_test:
+      - alertname: SottoAdminAccessRefused
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "An address outside server.admin_allow reached the admin listener.", description: "The log names it; check the firewall."}
+  - name: SottoAdminAccessRefused is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_http_admin_refused_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoAdminAccessRefused
+        eval_time: 30m
+  - name: SottoClusterIntrusion
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_join_refused_token_total', values: '0+5x40'}
+      - {series: 'sotto_cluster_links_refused_certificate_total', values: '0+0x40'}
+      - {series: 'sotto_cluster_gossip_malformed_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoClusterIntrusion
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Invalid traffic reaches the cluster port.", description: "Restrict the port to the nodes."}
+  - name: SottoClusterIntrusion is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_join_refused_token_total', values: '0+0x40'}
+      - {series: 'sotto_cluster_links_refused_certificate_total', values: '0+0x40'}
+      - {series: 'sotto_cluster_gossip_malformed_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoClusterIntrusion
+        eval_time: 30m
+  - name: SottoSIPFraud
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sip_fraud_blocks_total', values: '0+1x40'}
+    alert_rule_test:
+      - alertname: SottoSIPFraud
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "A fraud rule has blocked dial-out.", description: "Review sotto ctl sip blocks and the call records."}
+  - name: SottoSIPFraud is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sip_fraud_blocks_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoSIPFraud
+        eval_time: 30m
+  - name: SottoSIPTrunkDown
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sip_trunks_down', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoSIPTrunkDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "A SIP trunk is unreachable or not registered.", description: "sotto ctl sip gateways shows the error."}
+  - name: SottoSIPTrunkDown is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_sip_trunks_down', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoSIPTrunkDown
+        eval_time: 30m
+  - name: SottoMessagingErrors
+    interval: 1m
+    input_series:
+      - {series: 'sotto_messaging_failed_total', values: '0+60x40'}
+    alert_rule_test:
+      - alertname: SottoMessagingErrors
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Messaging requests are failing.", description: "The log has the cause."}
+  - name: SottoMessagingErrors is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_messaging_failed_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoMessagingErrors
+        eval_time: 30m
+  - name: SottoActivityLost
+    interval: 1m
+    input_series:
+      - {series: 'sotto_activity_lost_total', values: '0+1x40'}
+    alert_rule_test:
+      - alertname: SottoActivityLost
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Entries of the activity log were dropped.", description: "Check the database, and look for a flood of joins."}
+  - name: SottoActivityLost is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_activity_lost_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoActivityLost
+        eval_time: 30m
+  - name: SottoWebhooksDropped
+    interval: 1m
+    input_series:
+      - {series: 'sotto_webhooks_given_up_total', values: '0+1x40'}
+    alert_rule_test:
+      - alertname: SottoWebhooksDropped
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Webhook events were given up.", description: "sotto ctl webhooks shows the receiver."}
+  - name: SottoWebhooksDropped is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_webhooks_given_up_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoWebhooksDropped
+        eval_time: 30m
+  - name: SottoMeetingsTakenOver
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_takeovers_total', values: '0+1x40'}
+    alert_rule_test:
+      - alertname: SottoMeetingsTakenOver
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info}
+            exp_annotations: {summary: "This node has taken over meetings from a failed node.", description: "Find out why that node failed."}
+  - name: SottoMeetingsTakenOver is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_cluster_takeovers_total', values: '0+0x40'}
+    alert_rule_test:
+      - alertname: SottoMeetingsTakenOver
+        eval_time: 30m
