@@ -77,7 +77,7 @@ func New(cfg Config) (*Gateway, error) {
 		Listen: network.Listen, TLSListen: network.ListenTLS, Certificate: network.Certificate,
 		RootCAs: network.RootCAs, RootsFor: g.trunks.rootsFor, Realm: cfg.Realm, Log: g.log,
 		Handler: g.handleInvite, Trusted: g.trunks.isTrusted, Accounts: g.lookUpAccount, Advertise: g.advertiseHost,
-		DefaultAlgorithm: g.chooseAlgorithm,
+		DefaultAlgorithm: g.chooseAlgorithm, WantsCertificate: g.trunks.wantsCertificate,
 	})
 	if err != nil {
 		g.engine.Close()

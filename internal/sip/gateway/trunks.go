@@ -167,6 +167,12 @@ func (s *trunkSet) isTrusted(addr netip.Addr) bool {
 	}) != nil
 }
 
+// wantsCertificate reports whether a client certificate could identify a trunk at the address.
+func (s *trunkSet) wantsCertificate(addr netip.Addr) bool {
+	addr = addr.Unmap().WithZone("")
+	return s.find(func(t *trunk) bool { return t.ClientName != "" && (len(t.Networks) == 0 || t.matchNetworks(addr) >= 0) }) != nil
+}
+
 // rootsFor returns the CAs of the trunk with that host in its address, or nil.
 func (s *trunkSet) rootsFor(host string) *x509.CertPool {
 	host = strings.Trim(host, "[]")

@@ -20,6 +20,9 @@ type Config struct {
 	// Certificate returns the certificate for TLS, also when a server asks for a client
 	// certificate (the argument is then empty). It is required with TLSListen.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// WantsCertificate reports whether to ask a TLS client for a certificate; nil asks all. linphone
+	// halts the handshake to ask its user for a password when it gets that request.
+	WantsCertificate func(netip.Addr) bool
 	// RootCAs verifies TLS servers. Nil means the system's roots.
 	RootCAs *x509.CertPool
 	// RootsFor, if set, returns the roots for the host of a next hop's URI. Nil means RootCAs.

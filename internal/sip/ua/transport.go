@@ -189,7 +189,10 @@ func (t *transports) serveAccepted(conn net.Conn, transport Transport) {
 	a := t.agent
 	if transport == TLS {
 		config := newTLSConfig()
-		config.GetCertificate, config.ClientAuth = a.cfg.Certificate, tls.RequestClientCert
+		config.GetCertificate = a.cfg.Certificate
+		if wants := a.cfg.WantsCertificate; wants == nil || wants(addrPort(conn.RemoteAddr()).Addr()) {
+			config.ClientAuth = tls.RequestClientCert
+		}
 		server := tls.Server(conn, config)
 		ctx, cancel := context.WithTimeout(a.ctx, connectTimeout)
 		err := server.HandshakeContext(ctx)
