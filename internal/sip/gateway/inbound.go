@@ -131,7 +131,11 @@ func (in *incoming) routeCall() (destination, *ua.Rejection) {
 	}
 	switch {
 	case route.Meeting != "":
-		return classifyLookup(in.g.cfg.Link.Resolve(ctx, phonelink.ResolveRequest{Code: route.Meeting}))
+		request := phonelink.ResolveRequest{Room: route.Meeting}
+		if code, ok := id.ParseCode(route.Meeting); ok {
+			request = phonelink.ResolveRequest{Code: code}
+		}
+		return classifyLookup(in.g.cfg.Link.Resolve(ctx, request))
 	case !fallback && in.Target.User != keypadUser:
 		return destination{}, &ua.Rejection{Status: 404, Cause: causeUnallocated, Text: "no route for the called number"}
 	case !in.g.cfg.Link.Connected(): // the carrier can still try another gateway

@@ -62,7 +62,7 @@ type Route struct {
 	Number    string   `json:"number" doc:"Inbound: the called number, an extension, or * for any. Outbound: an E.164 prefix such as +44, or + for any."`
 	Trunks    []string `json:"trunks,omitempty" doc:"Inbound: the trunks to which the route applies; default all. Outbound: the trunks to try, in order."`
 
-	Meeting  string `json:"meeting,omitempty" doc:"Inbound: code of the meeting that callers join. Without it they are asked for a code."`
+	Meeting  string `json:"meeting,omitempty" doc:"Inbound: room ID or code of the meeting that callers join. A code expires; a room ID does not. Without it they are asked for a code."`
 	Language string `json:"language,omitempty" enum:"en,ja" doc:"Inbound: language of the prompts."`
 	Label    string `json:"label,omitempty" doc:"Inbound: text shown beside the number, such as a city."`
 	Unlisted bool   `json:"unlisted,omitempty" doc:"Inbound: omit the number from meeting pages and invitations."`

@@ -86,6 +86,12 @@ func consistsOf(s, set string, maxBytes int) bool {
 	return s != "" && len(s) <= maxBytes && strings.Trim(s, set) == ""
 }
 
+// isRoomID checks the form of a room ID. Only the appliance can verify one.
+func isRoomID(s string) bool {
+	s = strings.ReplaceAll(s, "-", "")
+	return len(s) == 26 && consistsOf(s, "abcdefghijklmnopqrstuvwxyz234567", len(s))
+}
+
 func isHostPort(address string) bool {
 	host := address
 	if h, port, err := net.SplitHostPort(address); err == nil {
@@ -213,10 +219,10 @@ func prepareRoute(r *Route, current *Snapshot) error {
 		p.require(r.Number == "*" || r.Number != "+" && consistsOf(r.Number, userChars, maxNameBytes), "number must be a telephone number, an extension or *")
 		p.requireOneOf("language", r.Language, "en", "ja")
 		p.requireText("label", r.Label)
-		if r.Meeting != "" {
-			code, ok := id.ParseCode(r.Meeting)
-			p.require(ok, "meeting must be a ten-digit meeting code")
+		if code, ok := id.ParseCode(r.Meeting); ok {
 			r.Meeting = code
+		} else if r.Meeting != "" {
+			p.require(isRoomID(r.Meeting), "meeting must be a ten-digit meeting code, or the room ID at the end of a meeting link")
 		}
 	case Outbound:
 		p.requirePrefix("number", r.Number)
