@@ -1,15 +1,20 @@
 package phonetest
 
 import (
+	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/sip/prompt"
 	"github.com/sotto-edge/sotto/internal/sip/siptest"
 	"github.com/sotto-edge/sotto/internal/sip/store"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -178,7 +183,7 @@ func TestKeypadAndRoutes(t *testing.T) {
 	host.AwaitTelephones(t, 0)
 
 	putRoute(t, a, store.Route{Name: "tokyo", Direction: store.Inbound, Number: "+81355550100", Language: "ja"})
-	putRoute(t, a, store.Route{Name: "standup", Direction: store.Inbound, Number: dialInNumber, Meeting: m.Code})
+	putRoute(t, a, store.Route{Name: "standup", Direction: store.Inbound, Number: dialInNumber, Meeting: m.Room})
 	s = a.NewScript(t, "+12125550999", "udp")
 	s.Expect(t, 404, "INVITE", s.SDP("sendrecv"))
 
@@ -252,4 +257,18 @@ func TestUnauthenticatedCallers(t *testing.T) {
 func TestDirectDialOff(t *testing.T) {
 	a := startAppliance(t, "direct_dial = false\n")
 	siptest.StartPhone(t, siptest.PhoneConfig{}).CallRefused(t, a.NewMeeting(t).URI, 403)
+}
+
+func TestReplacedPrompt(t *testing.T) {
+	suite.Require(t, suite.SIP)
+	dir, err := os.MkdirTemp("", "sotto-prompts-") // the gateway may run as another user
+	check(t, err)
+	defer os.RemoveAll(dir)
+	check(t, os.Chmod(dir, 0o755))
+	check(t, os.Mkdir(filepath.Join(dir, "en"), 0o755))
+	check(t, os.WriteFile(filepath.Join(dir, "en", "joined.wav"), siptest.EncodeToneWAV(600, 44100, 10*time.Second), 0o644))
+	a := siptest.StartAppliance(t, fmt.Sprintf("prompt_dir = %q\n", dir))
+	phone := siptest.StartPhone(t, siptest.PhoneConfig{Codec: "G722"})
+	phone.Call(t, a.NewMeeting(t).URI)
+	phone.Heard().AwaitTones(t, []int{600}, phoneTone)
 }

@@ -203,3 +203,34 @@ func TestDeskPhonesAndTransfer(t *testing.T) {
 	a.CallAdmin(t, http.MethodDelete, "sip/accounts/room", nil, nil)
 	siptest.WaitFor(t, "the deleted account's contact to go", func() bool { return a.Metric(t, "sotto_sip_registrar_bindings") == 1 })
 }
+
+func TestTrunkTransfersToNumber(t *testing.T) {
+	a := startAppliance(t, "")
+	carrier := siptest.StartCarrier(t, siptest.CarrierConfig{Gateway: a.SIP})
+	trunk := store.Trunk{Name: "carrier", Address: carrier.Address, Networks: carrierNetworks}
+	putTrunk(t, a, trunk)
+	allowDialOut(t, a, "carrier")
+	m := a.NewMeeting(t)
+	host := a.JoinAsHost(t, m, "")
+	const number = "+14155550144"
+	target := siptest.StartPhone(t, siptest.PhoneConfig{User: number, Domain: carrier.Address, Register: true, AutoAnswer: true})
+	transfer := func(to, outcome string) {
+		t.Helper()
+		phone := siptest.StartPhone(t, siptest.PhoneConfig{Tone: 700})
+		phone.Call(t, "sip:"+m.Code+"@"+carrier.Address)
+		call := awaitLiveCall(t, a, "meeting")
+		phone.Command(t, "transfer", "sip:"+to+"@"+carrier.Address)
+		phone.AwaitOutput(t, outcome)
+		awaitCDR(t, a, m.Room, func(c store.CDR) bool { return c.ID == call.ID })
+	}
+	transfer(number, "transfer failed: 603")
+	trunk.AllowTransfer = true
+	putTrunk(t, a, trunk)
+	transfer("+19005550100", "transfer failed: 403")
+	transfer(number, "message/sipfrag")
+	siptest.WaitFor(t, "the target to replace the caller", func() bool { return host.AwaitTelephones(t, 1)[0].Name == "•••• 0144" })
+	checkTwoWayAudio(t, host, target.Heard())
+	if call := awaitLiveCall(t, a, "meeting"); call.User != "trunk:carrier" {
+		t.Errorf("call: %+v", call)
+	}
+}

@@ -87,7 +87,7 @@ func TestLinphoneWithBrowser(t *testing.T) {
 		{"PCMU", m.URI, "none", ""},
 		{"PCMA", m.URI + ";transport=tcp", "none", ""},
 		{"G722", m.URI, "dtls", "dtls"},
-		{"opus", "sip:" + m.Code + "@" + strings.Replace(a.SIPTLS, "127.0.0.1", "localhost", 1) + ";transport=tls", "srtp", "sdes"},
+		{"opus", "sip:" + m.Code + "@" + a.SIPTLS + ";transport=tls", "srtp", "sdes"},
 	} {
 		t.Run(tt.codec+" "+tt.encryption, func(t *testing.T) {
 			phone := siptest.StartLinphone(t, siptest.LinphoneConfig{Codec: tt.codec, Encryption: tt.encryption, Certificate: a.Certificate})

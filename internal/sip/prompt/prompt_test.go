@@ -190,6 +190,15 @@ func TestPlayer(t *testing.T) {
 	}
 }
 
+func TestInterruptKeepsRecordingNotices(t *testing.T) {
+	p := mustLoad(t, "").NewPlayer("en", 8000)
+	p.Play(Joined, RecordingStarted, Muted)
+	p.Mix(make([]int16, 8000))
+	if p.Interrupt(); len(p.queue) != 1 || p.queue[0].name != RecordingStarted || p.position > 0 {
+		t.Errorf("%d prompts are queued, at position %d", len(p.queue), p.position)
+	}
+}
+
 func FuzzParseWAV(f *testing.F) {
 	f.Add(encodeWAV(sine(11025, 440, 50)))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -71,7 +71,7 @@ func StartLinphone(t testing.TB, cfg LinphoneConfig) *Linphone {
 	l.rate = map[string]int{"PCMU": 8000, "PCMA": 8000, "G722": 16000, "opus": 48000}[cfg.Codec]
 	t.Cleanup(l.Kill)
 	l.Command(t, "soundcard use files")
-	l.Command(t, "play "+writeFile(t, home, "tone.wav", string(encodeToneWAV(PhoneTone, 8000, 2*Timeout))))
+	l.Command(t, "play "+writeFile(t, home, "tone.wav", string(EncodeToneWAV(PhoneTone, 8000, 2*Timeout))))
 	l.Command(t, "record "+l.recording)
 	l.AwaitOutput(t, "Using wav files")
 	return l
@@ -97,7 +97,8 @@ func (l *Linphone) Heard() Recording {
 	}
 }
 
-func encodeToneWAV(hertz, rate int, duration time.Duration) []byte {
+// EncodeToneWAV returns a WAV file with a tone, in whole seconds.
+func EncodeToneWAV(hertz, rate int, duration time.Duration) []byte {
 	le := binary.LittleEndian
 	samples := make([]int16, rate*int(duration.Seconds()))
 	fillTone(samples, hertz, rate, 0)
