@@ -160,6 +160,7 @@ func TestSpokenNotices(t *testing.T) {
 
 func newWrongCode() string { return strings.ReplaceAll(id.NewCode(), "-", "") }
 
+// Requirement C13.
 func TestKeypadAndRoutes(t *testing.T) {
 	a := startAppliance(t, "media_timeout_seconds = 300\n[log]\nlevel = \"debug\"\n")
 	m := a.NewMeeting(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/suite"
 )
 
+// Requirement C13.
 func TestHoldAndResume(t *testing.T) {
 	a := startAppliance(t, "")
 	carrier := siptest.StartCarrier(t, siptest.CarrierConfig{Gateway: a.SIP, GatewayTLS: a.SIPTLS, Certificate: a.Certificate})

@@ -156,6 +156,7 @@ func TestFraudIsBlockedAndReported(t *testing.T) {
 	}
 }
 
+// Requirement C13.
 func TestDeskPhonesAndTransfer(t *testing.T) {
 	a := startAppliance(t, "")
 	m := a.NewMeeting(t)

@@ -106,6 +106,7 @@ func TestLinphoneWithBrowser(t *testing.T) {
 	})
 }
 
+// Requirement C13.
 func TestRegistrationWithCarrier(t *testing.T) {
 	a := startAppliance(t, "direct_dial = false\n")
 	m := a.NewMeeting(t)

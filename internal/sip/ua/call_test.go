@@ -60,6 +60,7 @@ func TestGlare(t *testing.T) {
 	a.media.expect(t, "answer: phone offer", "offer", "offer", "accept: phone answer")
 }
 
+// Requirement TR8.
 func TestWeakerTransportIsRefused(t *testing.T) {
 	a := startCallee(t, Config{})
 	secure := connectPeer(t, a.Agent, TLS)
@@ -151,6 +152,7 @@ func TestSessionTimerNegotiation(t *testing.T) {
 	}
 }
 
+// Requirement C13.
 func TestSessionRefresh(t *testing.T) {
 	t.Parallel()
 	a := startCallee(t, Config{SessionExpires: time.Second, MinSessionExpires: time.Second})

@@ -206,6 +206,7 @@ func TestResolve(t *testing.T) {
 	}
 }
 
+// Requirement TR8.
 func TestServerCertificateIsVerified(t *testing.T) {
 	b := startAgent(t, Config{AnswerOptions: true})
 	for host, roots := range map[string]*x509.CertPool{"other.test": nil, "carrier.test": x509.NewCertPool()} {

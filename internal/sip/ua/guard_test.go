@@ -36,6 +36,7 @@ func TestOptionsFromStrangers(t *testing.T) {
 	connectPeer(t, startAgent(t, Config{Trusted: trustAll}), UDP).request("OPTIONS", 200)
 }
 
+// Requirement C13.
 func TestRateLimit(t *testing.T) {
 	limits := Limits{Rate: 1e-6, Burst: 3}
 	a := startAgent(t, Config{Limits: limits})
