@@ -132,6 +132,57 @@ test('the keyboard reaches a message and its actions', { timeout }, async () => 
   await (await bob.row('Staging is ready')).locator('.msg-chip').waitFor()
 })
 
+test('on a touch screen, a tap shows the actions and Enter starts a new line', { timeout }, async (t) => {
+  const touch = await mio.page.context().newCDPSession(mio.page)
+  t.after(() => touch.detach())
+  await touch.send('Emulation.setTouchEmulationEnabled', { enabled: true })
+  const { x, y, width } = await (await mio.row('確認しました')).boundingBox()
+  await touch.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + width - 20, y: y + 10 }] })
+  await touch.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] })
+  await mio.see('.msg-row:focus .msg-toolbar')
+  await screenshot(mio, 'messaging-touch')
+  await mio.send('一行目')
+  await mio.page.keyboard.insertText('二行目')
+  await mio.click('send')
+  assert.equal(await (await alice.row('一行目')).locator('.msg-text').innerHTML(), '<p>一行目<br>二行目</p>')
+})
+
+test('the notification setting selects the messages that notify, without their text', { timeout }, async () => {
+  await alice.page.evaluate(() => {
+    window.notified = []
+    window.Notification = class {
+      static permission = 'granted'
+      constructor(...args) { window.notified.push(args) }
+    }
+    document.hasFocus = () => false
+  })
+  await alice.click('details')
+  await Promise.all([alice.page.waitForResponse((r) => r.request().postData()?.includes('notify')), alice.page.check('[name=notify][value=mentions]')])
+  await bob.send('For everyone')
+  await bob.composer().pressSequentially('@al')
+  await bob.page.keyboard.press('Tab')
+  await bob.page.keyboard.press('Enter')
+  await alice.see('.msg-row.mentioned')
+  assert.deepEqual(await alice.page.evaluate(() => window.notified), [['New message from Bob Ito', { tag: alice.page.url().slice(-36) }]])
+  await alice.click('close-panel')
+})
+
+test('a space with an external member is marked, and a message beyond the limit stays in the field', { timeout }, async () => {
+  await bob.page.route('**/spaces?*', async (route) => {
+    const page = await (await route.fetch()).json()
+    await route.fulfill({ json: { ...page, spaces: page.spaces.map((space) => ({ ...space, external: space.kind === 'group' })) } })
+  })
+  await bob.page.reload()
+  await bob.see('.msg-space .msg-tag', 'External')
+  await bob.see('.msg-banner', 'outside your organization')
+  await bob.send('x'.repeat(70_000))
+  await bob.see('.notice', 'exceeds the size limit')
+  assert.equal((await bob.composer().inputValue()).length, 70_000)
+  await bob.audit()
+  await screenshot(bob, 'messaging-external')
+  await bob.page.unrouteAll()
+})
+
 test('a modified message is shown as unreadable, and hides no other', { timeout }, async () => {
   await bob.page.route('**/messages?thread=0*', async (route) => {
     const page = await (await route.fetch()).json()

@@ -10755,6 +10755,10 @@ var j_ = class {
 			read: this.positions.get(e.account) ?? 0
 		})) ?? null;
 	}
+	get hasExternal() {
+		let e = Hg(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Hg(t) !== e) ?? !1;
+	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
 			account: A_(e, this.space),
@@ -10890,8 +10894,8 @@ var j_ = class {
 			peer: e,
 			moderated: n,
 			moderator: r === "moderator" && !e,
-			external: i,
 			members: a,
+			external: i || this.members.hasExternal,
 			sequence: o,
 			read: s,
 			unread: Math.max(0, o - s),
@@ -11058,7 +11062,9 @@ var j_ = class {
 	}
 	static async start(t) {
 		let n = new e(t);
-		return await n.listSpaces(), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
+		return await n.listSpaces().catch((e) => {
+			throw Qg(e, "not_found") ? new i("no_messaging") : e;
+		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
 		return [...this.followers.values()].map(({ space: e }) => ({
@@ -11120,7 +11126,7 @@ var j_ = class {
 		}), r;
 	}
 	reconnect() {
-		this.closed || (this.socket.connect(), this.scheduleChange());
+		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
 	}
 	close() {
 		this.closed = !0, clearTimeout(this.resyncTimer), this.socket.close(), this.outbox.close();

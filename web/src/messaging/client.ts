@@ -87,7 +87,7 @@ export class MessagingClient {
   /** @internal Resolves once the spaces are listed. Events report what happens from then on. */
   static async start(backend: Backend): Promise<MessagingClient> {
     const client = new MessagingClient(backend);
-    await client.listSpaces();
+    await client.listSpaces().catch((e: unknown) => { throw hasCode(e, 'not_found') ? new Failure('no_messaging') : e; });
     client.started = true;
     await client.outbox.flush();
     client.socket.connect();
@@ -146,6 +146,7 @@ export class MessagingClient {
   reconnect(): void {
     if (this.closed) return;
     this.socket.connect();
+    this.activity.reset();
     this.scheduleChange();
   }
 

@@ -4,7 +4,7 @@ import type { Authorization } from '../account/kms';
 import { Failure } from '../api';
 import type { Services } from './services';
 import { hasCode, isTransient, retry } from './transport';
-import { resourceOf } from './wire';
+import { domainOf, resourceOf } from './wire';
 import type * as wire from './wire';
 import { accountOf } from './writer';
 import type { Writer } from './writer';
@@ -40,6 +40,12 @@ export class Members {
   /** The members, which the client keeps up to date after the first `list`. Null until then. */
   get current(): readonly Member[] | null {
     return this.listed?.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 })) ?? null;
+  }
+
+  /** @internal Whether the KMS lists an account of another organization, which the appliance could conceal. */
+  get hasExternal(): boolean {
+    const own = domainOf(this.services.backend.account);
+    return this.listed?.some(({ account }) => domainOf(account) !== own) ?? false;
   }
 
   /** Returns the members according to the KMS, oldest first, and repairs an interrupted change. */

@@ -87,8 +87,8 @@ export class Space {
   get info(): SpaceInfo {
     const { peer, title: { text }, state: { moderated, role, external, members, sequence, read, mentioned, notify, updated } } = this;
     return {
-      title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, external, members,
-      sequence, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
+      title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, members,
+      external: external || this.members.hasExternal, sequence, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
     };
   }
 

@@ -1,6 +1,7 @@
 // Renders the content of a message.
 
 import { raw } from '../../i18n';
+import { shareOrigin } from '../../sharing';
 import { m } from '../../text/messaging';
 import { h } from '../../ui/dom';
 import { icon } from '../../ui/icons';
@@ -34,7 +35,8 @@ function renderNode(client: MessagingClient, node: MarkdownNode): Node {
 function renderMeeting(link: string): HTMLElement | null {
   if (!link.startsWith('https://') || !URL.canParse(link)) return null;
   const url = new URL(link);
+  const isElsewhere = url.origin !== location.origin && url.origin !== shareOrigin(); // any member can write any link
   return h('div', { class: 'msg-meeting' }, icon('camera'),
-    h('span', {}, h('strong', {}, m('meetingStarted')), h('span', { class: 'help' }, raw(url.host))),
+    h('span', {}, h('strong', {}, m('meetingStarted')), isElsewhere && h('span', { class: 'help' }, raw(url.host))),
     h('a', { class: 'button primary small', href: url.href, target: '_blank', rel: 'noopener noreferrer', data: { action: 'join-meeting' } }, m('joinMeeting')));
 }

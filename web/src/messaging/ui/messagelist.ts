@@ -151,7 +151,9 @@ export class MessageList implements Part {
     const continues = (sender: string, at: number): boolean => {
       const last = items.at(-1);
       if (last && 'entry' in last) return true;
-      return last !== undefined && 'message' in last && last.message.kind === 'text' && last.message.sender === sender && at - last.message.created.getTime() < continuationMs;
+      if (!last || !('message' in last)) return false;
+      const { message } = last;
+      return message.kind === 'text' && message.sender === sender && message.replies === 0 && at - message.created.getTime() < continuationMs;
     };
     if (root && !this.timeline.more) {
       items.push({ key: 'root', message: root, continued: false });
