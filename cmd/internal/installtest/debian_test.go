@@ -128,6 +128,14 @@ func TestDebianPackage(t *testing.T) {
 		t.Errorf("failed units: %s", failed)
 	}
 
+	// A restore works over the installation, and on a machine without data.
+	for _, before := range []string{"force=-force", "rm -r /var/lib/sotto /var/lib/sotto-services"} {
+		m.run("systemctl stop sotto; " + before + `
+			sotto restore -config ` + configFile + ` -from /root/backup -passphrase-file /root/backup/phrase -seal-key /root/key $force
+			systemctl start sotto`)
+		s.expectKey(key)
+	}
+
 	m.run("dpkg --purge sotto; test ! -e " + configFile + "; test -e /var/lib/sotto-services/kms-seal/key")
 	if users := m.run("stat -c %U /proc/[0-9]* 2>/dev/null || true"); strings.Contains(users, "sotto") {
 		t.Errorf("processes remain after the removal: %s", users)
@@ -162,10 +170,10 @@ func checkTools(m *machine) {
 	check(m.t, contains(m.run("sotto ctl users list"), email))
 	m.run("sotto ctl conferences list; sotto ctl sip status; sotto kms state; sotto kms audit verify; test -s /usr/share/man/man1/sotto.1.gz")
 	m.run(`mkdir /root/backup; cd /root/backup; echo 'a long enough passphrase' > phrase
-		for service in '' kms identity; do
-			sotto $service backup -output $service.age -passphrase-file phrase
-			sotto $service restore -from $service.age -passphrase-file phrase -verify
-		done`)
+		for service in '' kms identity sip; do
+			sotto $service backup -output ${service:-core}.age -passphrase-file phrase
+		done
+		sotto restore -from . -passphrase-file phrase -verify`)
 	m.t.Log(m.run(readBlock(m.t, "install.md", "sotto doctor")))
 	if files := m.run("find /var/lib/sotto /var/lib/sotto-services/* -user root"); files != "" {
 		m.t.Errorf("the commands have left files that belong to root: %s", files)
@@ -197,4 +205,16 @@ func TestPackageAdoptsData(t *testing.T) {
 	m.run(`mkdir /etc/systemd/system/sotto.service.d
 		printf '[Service]\nAmbientCapabilities=%s\nCapabilityBoundingSet=%s\n' 'CAP_BPF CAP_NET_ADMIN CAP_PERFMON'{,} > /etc/systemd/system/sotto.service.d/override.conf
 		systemctl daemon-reload; systemctl restart sotto`)
+}
+
+// TestUnitsFromTarball installs the units as the manual says for other distributions.
+func TestUnitsFromTarball(t *testing.T) {
+	m := bootMachine(t, unpackTarball(t, "systemd-nspawn", "nsenter"))
+	m.run("cd /mnt/test\n" + readBlock(t, "install.md", "systemd-sysusers"))
+	m.configure("")
+	m.run(readBlock(t, "install.md", "systemctl enable"))
+	awaitAdmin(t, "/readyz", "kms: ready", "identity: ready")
+	t.Log(m.run(`for unit in sotto sotto@kms sotto@identity; do
+			echo $unit $(grep -E '^(Rss|Pss):' /proc/$(systemctl show --value -p MainPID $unit)/smaps_rollup)
+		done`))
 }
