@@ -57,11 +57,12 @@ type ctlCommand struct {
 		End         turnEnd         `cmd:"" help:"Delete an allocation immediately. Its client may allocate again."`
 		Credentials turnCredentials `cmd:"" help:"Issue a time-limited username and password for this machine's TURN server."`
 	} `cmd:"" help:"Manage the TURN server."`
-	SIP      sipCommands     `cmd:"" name:"sip" help:"Manage SIP gateways: trunks, routes, the dial-out policy, calls and CDRs."`
-	Cluster  clusterCommands `cmd:"" help:"Form a cluster and show its status."`
-	Node     nodeCommands    `cmd:"" help:"Manage the nodes of a cluster."`
-	Activity activityList    `cmd:"" help:"Show the activity log: admin actions, meeting events, refused requests and failures."`
-	Whip     struct {
+	Messaging messagingCommands `cmd:"" help:"Manage messaging: settings, retention, contact rules and erasure."`
+	SIP       sipCommands       `cmd:"" name:"sip" help:"Manage SIP gateways: trunks, routes, the dial-out policy, calls and CDRs."`
+	Cluster   clusterCommands   `cmd:"" help:"Form a cluster and show its status."`
+	Node      nodeCommands      `cmd:"" help:"Manage the nodes of a cluster."`
+	Activity  activityList      `cmd:"" help:"Show the activity log: admin actions, meeting events, refused requests and failures."`
+	Whip      struct {
 		Token whipToken `cmd:"" help:"Issue a token for publishing to a room over WHIP, or for watching it over WHEP."`
 	} `cmd:"" help:"Manage WHIP and WHEP access."`
 }

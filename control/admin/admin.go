@@ -54,6 +54,8 @@ type Config struct {
 	LiveStreams LiveStreams
 	// SIP serves everything under /admin/v1/sip/, after the token has been checked; nil responds with 404.
 	SIP http.Handler
+	// Messaging serves everything under /admin/v1/messaging/ in the same way.
+	Messaging http.Handler
 	// Webhooks serves /admin/v1/webhooks; nil has none.
 	Webhooks Webhooks
 	// Encryption administers the encryption policies of rooms; nil is None.
@@ -119,6 +121,9 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 		w.Header().Set("Content-Type", "application/openapi+json")
 		_, _ = w.Write(description) // a client that went away is none of ours
 	})
+	if cfg.Messaging != nil {
+		protected.Handle("/admin/v1/messaging/", cfg.Messaging)
+	}
 	if cfg.SIP != nil {
 		protected.Handle("/admin/v1/sip/", cfg.SIP)
 	}

@@ -179,7 +179,7 @@ func elsewhere(roles policy.Roles) string {
 	for _, one := range []struct {
 		right policy.Right
 		word  string
-	}{{policy.Meetings, issuer.Moderator}, {policy.SeeKeys, issuer.SeesKeys}, {policy.Keys, issuer.ChangesKeys}} {
+	}{{policy.Meetings, issuer.Moderator}, {policy.SeeKeys, issuer.SeesKeys}, {policy.Keys, issuer.ChangesKeys}, {policy.Discovery, issuer.Compliance}} {
 		if roles.May(one.right) {
 			words = append(words, one.word)
 		}

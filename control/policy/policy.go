@@ -37,16 +37,17 @@ const (
 	ShutOut       Right = "shut out"  // disable accounts, sign devices out
 	Settings      Right = "settings"
 	Audit         Right = "audit"
-	Meetings      Right = "meetings" // open them where not everybody may
-	SeeKeys       Right = "keys?"    // look at what is known of keys, never at one
-	Keys          Right = "keys"     // have new ones made
+	Meetings      Right = "meetings"  // open them where not everybody may
+	SeeKeys       Right = "keys?"     // look at what is known of keys, never at one
+	Keys          Right = "keys"      // have new ones made
+	Discovery     Right = "discovery" // place legal holds and run eDiscovery
 )
 
 var rights = map[Role][]Right{
 	Member:     {},
 	Moderator:  {Meetings},
 	Admin:      {Accounts, SeeAccounts, ShutOut, Settings, Meetings, SeeKeys},
-	Compliance: {Audit, SeeKeys},
+	Compliance: {Audit, SeeKeys, Discovery},
 	Security:   {SeeAccounts, ShutOut, Audit, SeeKeys, Keys},
 	Operator:   {Organisations, Accounts, SeeAccounts, ShutOut, Settings, Audit, SeeKeys, Keys},
 }

@@ -69,6 +69,7 @@ const (
 	Moderator   = "moderator"    // open meetings where not everybody may
 	SeesKeys    = "sees-keys"    // look at what the key service knows of keys, never at one
 	ChangesKeys = "changes-keys" // have it make new ones
+	Compliance  = "compliance"   // place legal holds and run eDiscovery
 )
 
 // May says whether a role has a word.

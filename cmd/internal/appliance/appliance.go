@@ -135,21 +135,22 @@ type appliance struct {
 	exclusive *run.Group
 	release   chan struct{}
 
-	group    *run.Group
-	ingress  *ingress
-	cert     *tlscert.Source // of the HTTPS port
-	port     *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
-	claim    databaseClaim
-	cluster  *cluster     // nil on a single node
-	routing  *routing     // nil on a single node and on a witness-only node
-	meetings *meetings    // nil on a witness-only node
-	replicas *replication // nil on a single node
-	public   *httpserver.Server
-	admin    *httpserver.Server
-	children []*run.Child
-	content  *contentHost    // nil without messaging
-	role     enrollment.Role // for the child services
-	stopping atomic.Bool
+	group     *run.Group
+	ingress   *ingress
+	cert      *tlscert.Source // of the HTTPS port
+	port      *tcpmux.Mux     // the HTTPS port, shared with TURN and ICE-TCP
+	claim     databaseClaim
+	cluster   *cluster     // nil on a single node
+	routing   *routing     // nil on a single node and on a witness-only node
+	meetings  *meetings    // nil on a witness-only node
+	replicas  *replication // nil on a single node
+	public    *httpserver.Server
+	admin     *httpserver.Server
+	children  []*run.Child
+	messaging *messaging      // nil without messaging
+	content   *contentHost    // nil without messaging
+	role      enrollment.Role // for the child services
+	stopping  atomic.Bool
 }
 
 // start opens the components in dependency order. If it fails, stop closes those already open.
@@ -301,6 +302,9 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics, 
 		Upgrader:    a.upgrader,
 		Identity:    identityAPI,
 		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
+	}
+	if a.messaging != nil {
+		cfg.Messaging = a.messaging.policy.admin
 	}
 	cfg.SIP, cfg.Metrics = newSIPAdmin(a.meetings), includeSIPMetrics(cfg.Metrics, a.cfg.SIP, a.dir)
 	if a.meetings.webhooks != nil {

@@ -22,6 +22,7 @@ import (
 type messaging struct {
 	hub    *hub.Hub
 	server *api.Server
+	policy *messagingPolicy
 }
 
 func servesMessaging(cfg config.Config) bool {
@@ -35,14 +36,17 @@ func openMessaging(a *appliance) (err error) {
 	}
 	m := &messaging{hub: hub.New()}
 	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub}}
+	a.messaging, m.policy = m, newMessagingPolicy(a, &service)
 	if a.content, err = openContentHost(a, &service); err != nil {
 		return err
 	}
+	operations := spaces.New(service)
 	m.server = api.New(api.Config{
-		Service: spaces.New(service), Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
+		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
 		Authenticator: newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays),
 	})
 	a.content.hub.Register(m.server)
+	m.policy.start(a, operations, m.server)
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
 	mux.Handle("/", a.meetings.handler)

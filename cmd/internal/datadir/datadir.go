@@ -13,6 +13,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/messaging/index"
+	"github.com/sotto-edge/sotto/internal/messaging/retention"
+	"github.com/sotto-edge/sotto/internal/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -67,7 +69,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 	return store.Config{
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
 		Domains: []*store.Domain{
-			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, outbox.Domain,
+			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, settings.Domain, retention.Domain, outbox.Domain,
 			contentlink.Domain, index.Domain,
 		},
 	}

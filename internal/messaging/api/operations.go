@@ -100,6 +100,15 @@ func (s *Server) registerMessages() {
 		) (*Body[wire.Messages], error) {
 			return Reply(messages.Changes(ctx, actor, in.Space, in.After, in.Limit))
 		})
+	Register(s, Operation("list-history", http.MethodGet, "/spaces/{space}/history", "List all messages, replies included, by sequence number"),
+		func(ctx context.Context, actor string, in *struct {
+			InSpace
+			Paged
+			After int64 `query:"after" minimum:"0"`
+		},
+		) (*Body[wire.Messages], error) {
+			return Reply(messages.ListAll(ctx, actor, in.Space, in.After, in.Limit))
+		})
 	Register(s, Operation("send-message", http.MethodPost, collection, "Send a message"),
 		func(ctx context.Context, actor string, in *spaceWith[wire.NewMessage]) (*Body[wire.Message], error) {
 			return Reply(messages.Send(ctx, actor, in.Space, in.Body))

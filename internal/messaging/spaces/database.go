@@ -52,6 +52,8 @@ type Config struct {
 	// CheckMember decides whether actor may add an account to a space. The default admits the accounts
 	// of the space's own organization.
 	CheckMember func(tx *store.Tx, space wire.Space, actor, account string) error
+	// CheckWrite decides whether a member may add content to a space. It may be nil.
+	CheckWrite func(tx *store.Tx, space wire.Space, actor string) error
 	// Observers run in the transaction of each change. An error aborts it.
 	Observers []func(*store.Tx, Change) error
 	Now       func() time.Time // default: time.Now
@@ -165,6 +167,8 @@ func (t *transaction) checkContent(content wire.Sealed, epoch int64, maxBytes in
 		return wire.Errorf(wire.CodeBadRequest, "the content needs data and a key of kms://%s", t.space.Domain)
 	case epoch != t.space.Epoch:
 		return wire.Errorf(wire.CodeStaleEpoch, "the members have changed: fetch the space, then its current key")
+	case t.cfg.CheckWrite != nil:
+		return t.cfg.CheckWrite(t.Tx, t.space, t.actor)
 	}
 	return nil
 }

@@ -148,6 +148,7 @@ func (r *roster) add(members []wire.Member) (err error) {
 				return err
 			}
 			r.joined = append(r.joined, m.Account)
+			t.space.External = t.space.External || wire.DomainOf(m.Account) != t.space.Domain
 			_, err = t.Exec(insertMember, t.space.ID, m.Account, m.Role, t.space.Version, t.space.Sequence, t.space.Sequence)
 		}
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-const selectSpaces = `SELECT s.id, s.domain, s.pair, s.moderated, s.title_sender, s.title_key, s.title, s.members, s.external, s.epoch, s.sequence, s.version, s.updated,
+const selectSpaces = `SELECT s.id, s.domain, s.pair, s.moderated, s.title_sender, s.title_key, s.title, s.members, s.external, s.epoch, s.sequence, s.version, s.updated, s.expired,
 	m.account, m.role, m.joined_version, m.joined_sequence, m.last_read, m.mentioned, m.notify FROM msg_member m JOIN msg_space s ON s.id = m.space WHERE m.account = ? `
 
 var (
@@ -52,8 +52,8 @@ func scanSpace(row store.Row) (s wire.Space, err error) {
 		account string
 	)
 	err = row.Scan(&s.ID, &s.Domain, &pair, &s.Moderated, &title.Sender, &title.Content.Key, &title.Content.Data, &s.Members, &s.External,
-		&s.Epoch, &s.Sequence, &s.Version, &updated, &account, &s.Role, &s.JoinedVersion, &s.JoinedSequence, &s.Read, &s.Mentioned, &s.Notify)
-	s.Kind, s.Updated = wire.Group, store.Time(updated)
+		&s.Epoch, &s.Sequence, &s.Version, &updated, &s.Expired, &account, &s.Role, &s.JoinedVersion, &s.JoinedSequence, &s.Read, &s.Mentioned, &s.Notify)
+	s.Kind, s.Updated, s.Read = wire.Group, store.Time(updated), max(s.Read, s.Expired)
 	if first, second, direct := strings.Cut(pair.String, " "); direct {
 		if s.Kind, s.Peer = wire.Direct, first; first == account {
 			s.Peer = second

@@ -69,6 +69,7 @@ type Space struct {
 	Sequence  int64     `json:"sequence" doc:"Sequence number of the last message."`
 	Version   int64     `json:"version" doc:"Increases by one with each change of a message."`
 	Updated   time.Time `json:"updated" doc:"Time of the last message."`
+	Expired   int64     `json:"expired" doc:"Sequence number up to which messages have expired."`
 
 	Role           string `json:"role" enum:"participant,moderator"`
 	JoinedVersion  int64  `json:"joinedVersion" doc:"Version of the space before you joined."`

@@ -12,7 +12,8 @@ CREATE TABLE msg_space (
   epoch        BIGINT  NOT NULL,
   sequence     BIGINT  NOT NULL,
   version      BIGINT  NOT NULL,
-  updated      BIGINT  NOT NULL
+  updated      BIGINT  NOT NULL,
+  expired      BIGINT  NOT NULL DEFAULT 0    -- sequence number up to which messages have expired
 );
 CREATE TABLE msg_member (
   space           TEXT   NOT NULL REFERENCES msg_space (id),
