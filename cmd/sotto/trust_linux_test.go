@@ -25,6 +25,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/secretscan"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
 	"github.com/sotto-edge/sotto/kms/audit"
@@ -185,7 +186,7 @@ func (c confidence) areLookedAfter(t *testing.T, r *running, admin *person) {
 			t.Errorf("%s %s: %s, want %s: %s", method, path, resp.Status, want, text)
 		}
 		found := map[string]bool{}
-		newNeedles(c.Secrets).look(text, found)
+		secretscan.New(c.Secrets).Search(text, found)
 		if len(found) > 0 {
 			t.Errorf("%s %s: the answer has %v", method, path, found)
 		}
@@ -273,21 +274,21 @@ func (c confidence) isNowhere(t *testing.T, r *running, appliance, clients int) 
 		secrets[what] = []byte(strings.TrimSpace(string(text)))
 	}
 	secrets["meeting"] = []byte(c.Meeting) // no secret: it shows that the search finds what is there
-	all := newNeedles(secrets)
+	all := secretscan.New(secrets)
 	customers := []string{datadir.KMS(r.dir), filepath.Dir(datadir.KMSSealKey(datadir.KMS(r.dir))), datadir.Identity(r.dir), datadir.IdentitySockets(datadir.Identity(r.dir))}
 	inLog := map[string]bool{}
-	all.look([]byte(r.log.String()), inLog)
-	accounts := all.inFiles(t, datadir.Identity(r.dir))
+	all.Search([]byte(r.log.String()), inLog)
+	accounts := all.SearchFiles(t, datadir.Identity(r.dir))
 	delete(accounts, "seed of tokens") // its own file
 	for where, found := range map[string]map[string]bool{
-		"files": all.inFiles(t, r.dir, customers...), "log": inLog, "folder of the key service": all.inFiles(t, datadir.KMS(r.dir)), "folder of the identity service": accounts,
+		"files": all.SearchFiles(t, r.dir, customers...), "log": inLog, "folder of the key service": all.SearchFiles(t, datadir.KMS(r.dir)), "folder of the identity service": accounts,
 	} {
 		delete(found, "meeting")
 		for what := range found {
 			t.Errorf("%s: %s", where, what)
 		}
 	}
-	core := all.inMemory(t, appliance)
+	core := all.SearchMemory(t, appliance)
 	if !core["meeting"] {
 		t.Error("the search does not find in the appliance what it knows")
 	}
@@ -296,7 +297,7 @@ func (c confidence) isNowhere(t *testing.T, r *running, appliance, clients int) 
 		t.Errorf("memory: %s", what)
 	}
 	for who, pid := range map[string]int{"the key service": r.served(t, "kms"), "their clients": clients} {
-		if !all.inMemory(t, pid)["content key"] {
+		if !all.SearchMemory(t, pid)["content key"] {
 			t.Errorf("the search does not find the key at %s", who)
 		}
 	}
@@ -394,7 +395,7 @@ func TestDatabasePassword(t *testing.T) {
 		t.Fatalf("%v, %.200s", err, out)
 	}
 	found := map[string]bool{}
-	newNeedles(map[string][]byte{"key": made.Material.Expose()}).look([]byte(out), found)
+	secretscan.New(map[string][]byte{"key": made.Material.Expose()}).Search([]byte(out), found)
 	if len(found) > 0 {
 		t.Error("the key is in the database of the key service")
 	}

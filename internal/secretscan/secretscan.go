@@ -1,4 +1,5 @@
-package main
+// Package secretscan lets tests search files and the memory of a Linux process for secrets. Call [New].
+package secretscan
 
 import (
 	"bytes"
@@ -13,45 +14,46 @@ import (
 	"testing"
 )
 
-// needles are secrets in the forms in which somebody may have kept them, by their first two bytes.
-type needles struct {
+// Needles holds secrets as raw bytes, in hexadecimal and in base64, indexed by their first two bytes.
+type Needles struct {
 	from    [1 << 16][]needle
 	longest int
 }
 
 type needle struct {
-	what string
+	name string
 	form []byte
 }
 
-func newNeedles(secrets map[string][]byte) *needles {
-	n := &needles{}
-	for what, b := range secrets {
-		// The end of a text in base64 depends on what follows.
+// New returns the Needles of named secrets.
+func New(secrets map[string][]byte) *Needles {
+	n := &Needles{}
+	for name, b := range secrets {
+		// The end of a text in base64 depends on name follows.
 		code := base64.RawStdEncoding.EncodeToString(b)
 		code = code[:len(code)-1]
 		for _, form := range []string{string(b), hex.EncodeToString(b), strings.ToUpper(hex.EncodeToString(b)), code, strings.NewReplacer("+", "-", "/", "_").Replace(code)} {
 			first := int(form[0])<<8 | int(form[1])
-			n.from[first] = append(n.from[first], needle{what, []byte(form)})
+			n.from[first] = append(n.from[first], needle{name, []byte(form)})
 			n.longest = max(n.longest, len(form))
 		}
 	}
 	return n
 }
 
-// look notes which secrets are in a text.
-func (n *needles) look(text []byte, found map[string]bool) {
+// Search adds the names of the secrets in a text to found.
+func (n *Needles) Search(text []byte, found map[string]bool) {
 	for i := range len(text) - 1 {
 		for _, one := range n.from[int(text[i])<<8|int(text[i+1])] {
 			if bytes.HasPrefix(text[i:], one.form) {
-				found[one.what] = true
+				found[one.name] = true
 			}
 		}
 	}
 }
 
-// inMemory returns which secrets a process has anywhere in its memory.
-func (n *needles) inMemory(t *testing.T, pid int) map[string]bool {
+// SearchMemory returns the names of the secrets in the memory of a process.
+func (n *Needles) SearchMemory(t *testing.T, pid int) map[string]bool {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 	if err != nil {
@@ -75,16 +77,16 @@ func (n *needles) inMemory(t *testing.T, pid int) map[string]bool {
 		if mode[0] != 'r' {
 			continue
 		}
-		for at := from; at < to; at += uint64(len(chunk) - n.longest) { // what lies across the end of a chunk is in the next one
+		for at := from; at < to; at += uint64(len(chunk) - n.longest) { // chunks overlap by the longest needle
 			part := chunk[:min(uint64(len(chunk)), to-at)]
 			if _, err := memory.ReadAt(part, int64(at)); err != nil {
-				// Pages of the kernel's, and what a KMS keeps where nobody can look (memfd_secret).
+				// Kernel pages and memfd_secret mappings are unreadable.
 				if fields := strings.Fields(line); len(fields) < 6 {
 					t.Errorf("process %d: memory that cannot be read: %s%v", pid, line, err)
 				}
 				break
 			}
-			n.look(part, found)
+			n.Search(part, found)
 			size += len(part)
 			if at+uint64(len(part)) == to {
 				break
@@ -97,15 +99,16 @@ func (n *needles) inMemory(t *testing.T, pid int) map[string]bool {
 	return found
 }
 
-// inFiles returns which secrets are in the files below a folder, those of some folders in it left out.
-func (n *needles) inFiles(t *testing.T, dir string, but ...string) map[string]bool {
+// SearchFiles returns the names of the secrets in the files under a directory, except in the skipped
+// subdirectories.
+func (n *Needles) SearchFiles(t *testing.T, dir string, skipped ...string) map[string]bool {
 	t.Helper()
 	found, files := map[string]bool{}, 0
 	if err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		for _, b := range but {
+		for _, b := range skipped {
 			if path == b {
 				return filepath.SkipDir
 			}
@@ -114,10 +117,10 @@ func (n *needles) inFiles(t *testing.T, dir string, but ...string) map[string]bo
 			return nil
 		}
 		text, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) { // SQLite may have done away with it
+		if errors.Is(err, fs.ErrNotExist) { // SQLite may have removed it
 			return nil
 		}
-		n.look(text, found)
+		n.Search(text, found)
 		files++
 		return err
 	}); err != nil {
