@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/bench/e2ee"
 	"github.com/sotto-edge/sotto/bench/internal/faults"
+	"github.com/sotto-edge/sotto/bench/internal/spaces"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
 	"github.com/sotto-edge/sotto/bench/kms"
 	"github.com/sotto-edge/sotto/bench/sfu"
@@ -29,7 +30,8 @@ type Commands struct {
 	TURN turn.Command `cmd:"" name:"turn" help:"Benchmark the TURN relay: CPU per packet, loss, latency, memory per allocation and allocation rate."`
 	E2EE e2ee.Command `cmd:"" name:"e2ee" help:"Benchmark end-to-end encryption: bytes per frame, server CPU and memory, join time and rekey time."`
 
-	Failover faults.Command `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
+	Messaging spaces.Command `cmd:"" name:"messaging" help:"Benchmark messaging: durable messages per second, delivery time, memory per client and search time."`
+	Failover  faults.Command `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
 }
 
 // Names prints the names of the benches, one a line.

@@ -1,0 +1,69 @@
+// Package spaces benchmarks messaging: durable sends, delivery to connected clients, opening a space,
+// and search. docs/performance.md describes the method.
+//
+// The server is a child process on SQLite, and the users are Go clients with real accounts and keys.
+// Nothing is left running when Run returns.
+package spaces
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/sotto-edge/sotto/bench/internal/report"
+	"github.com/sotto-edge/sotto/bench/internal/terminal"
+)
+
+// Command is `sotto bench messaging`.
+type Command struct {
+	Duration time.Duration `default:"10s" placeholder:"D" help:"Time for which delivery is measured (default: 10s)."`
+	Clients  int           `default:"1000" help:"Number of connected clients."`
+	Rate     int           `default:"20" help:"Messages per second while delivery is measured; each goes to up to 64 clients."`
+	Messages int           `default:"20000" help:"Number of messages that are sent as fast as possible, and then searched."`
+	Spaces   int           `default:"50" help:"Number of spaces that hold those messages."`
+	Queries  int           `default:"200" help:"Number of searches, and of times that a space is opened."`
+	JSON     bool          `help:"Print one JSON object instead of the table."`
+	Report   string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
+
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+}
+
+// Validate checks the flags.
+func (c *Command) Validate() error {
+	switch {
+	case c.Duration < 100*time.Millisecond:
+		return errors.New("-duration must be at least 100ms")
+	case c.Clients < 1 || c.Clients > 20_000:
+		return errors.New("-clients must be between 1 and 20000")
+	case c.Rate < 1 || c.Rate > 10_000 || c.Queries < 1:
+		return errors.New("-rate must be between 1 and 10000, and -queries at least 1")
+	case c.Spaces < 2 || c.Spaces > 500 || c.Messages < 10*c.Spaces:
+		return errors.New("-spaces must be between 2 and 500, and -messages at least ten times as many")
+	}
+	return nil
+}
+
+// Run measures and prints the result.
+func (c *Command) Run(t terminal.Terminal) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	self, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("bench: find this program: %w", err)
+	}
+	c.Server = cmp.Or(c.Server, self)
+	r, err := measure(ctx, c, func(name string) {
+		if !c.JSON {
+			fmt.Fprintln(t.Err, "measuring", name)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("bench: %w", err)
+	}
+	return report.Give(t.Out, r, c.JSON, c.Report)
+}
