@@ -19,7 +19,7 @@ import (
 
 // settingArgs are assignments to the JSON fields of a trunk, route, account or policy.
 type settingArgs struct {
-	Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change; docs/sip-trunks.md lists the keys. A list is separated by commas, KEY= empties a text or list, and KEY_file=FILE reads the value from a file, as passwords require."`
+	Settings []string `arg:"" name:"key=value" sep:"none" help:"Settings to change; docs/sip-trunks.md lists the keys. A list is separated by commas, KEY= empties a text or list, and a key with the suffix File, as in passwordFile=FILE, reads the value from a file, as passwords require."`
 }
 
 type sipName struct {
@@ -207,25 +207,31 @@ func applySettings(target any, assignments []string) error {
 		if !ok {
 			return fmt.Errorf("setting %d is not of the form KEY=VALUE", n+1)
 		}
-		key, fromFile := strings.CutSuffix(strings.ReplaceAll(key, "-", "_"), "_file")
-		i := slices.Index(keys, key)
-		switch {
-		case i < 0:
+		folded, fromFile := strings.CutSuffix(foldKey(key), "file")
+		i := slices.IndexFunc(keys, func(k string) bool { return foldKey(k) == folded })
+		if i < 0 {
 			return fmt.Errorf("unknown key %q; the keys are %s", key, strings.Join(keys, ", "))
+		}
+		switch key = keys[i]; {
 		case fromFile:
 			content, err := readSettingFile(text)
 			if err != nil {
-				return fmt.Errorf("%s_file: %w", key, err)
+				return fmt.Errorf("%sFile: %w", key, err)
 			}
 			text = content
 		case isPassword(settings.Type().Field(i)):
-			return fmt.Errorf("other users can read a command line: use %s_file=FILE, which may be /dev/stdin", key)
+			return fmt.Errorf("other users can read a command line: use %sFile=FILE, which may be /dev/stdin", key)
 		}
 		if err := parseSetting(settings.Field(i).Addr().Interface(), text); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 	}
 	return nil
+}
+
+// foldKey makes maxCalls, max_calls and max-calls the same key.
+func foldKey(key string) string {
+	return strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(key))
 }
 
 // readSettingFile returns a file's text without a byte order mark or surrounding white space.

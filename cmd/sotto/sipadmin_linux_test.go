@@ -90,14 +90,14 @@ func TestSIPAdministration(t *testing.T) {
 	}
 
 	password := writeFile(t, filepath.Join(files, "password"), "classified-password\r\n")
-	o.ctl("sip trunks set carrier address="+child.Listen+" keepalive_seconds=-1 username=u password_file="+password, `srtp +optional`)
+	o.ctl("sip trunks set carrier address="+child.Listen+" keepaliveSeconds=-1 username=u passwordFile="+password, `srtp +optional`)
 	o.ctl("sip trunks set carrier transport=tls networks=198.18.0.1", `(?s)198.18.0.1/32.*username +u.*srtp +required\nkeying +sdes`)
-	o.ctl("sip trunks set carrier password=x", "ctl: .*password_file")
+	o.ctl("sip trunks set carrier password=x", "ctl: .*passwordFile")
 	o.ctl("sip trunks set carrier srpt=none", "ctl: unknown key.*srtp")
-	o.ctl("sip accounts set desk password_file="+password, "desk")
+	o.ctl("sip accounts set desk passwordFile="+password, "desk")
 	o.ctl("sip routes set all direction=outbound number=+ trunks=carrier", "carrier")
 	o.ctl("sip trunks delete carrier", `ctl: route "all" uses`)
-	o.ctl("sip policy set countries=us,jp forbidden_calls=1", `(?s)US,JP.*daily_calls +500`)
+	o.ctl("sip policy set countries=us,jp forbiddenCalls=1", `(?s)US,JP.*dailyCalls +500`)
 	o.ctl("sip calls end none", "ctl: .*not_found")
 
 	room := must(meeting.OpenMeeting(t.Context(), s.URL, insecureTLS(), ""))(t)
@@ -115,9 +115,9 @@ func TestSIPAdministration(t *testing.T) {
 		}
 	}
 	must(meeting.DialOut(t.Context(), host, "+881 6 1234 5678"))(t)
-	awaitWebhook(`"sip.fraud.alert".*"rule":"forbidden_calls".*"block":`)
+	awaitWebhook(`"sip.fraud.alert".*"rule":"forbiddenCalls".*"block":`)
 	awaitWebhook(`"sip.call.ended".*"to":"\+881612345678"`)
-	o.ctl("sip blocks", "user +room:"+room.Room+".*forbidden_calls")
+	o.ctl("sip blocks", "user +room:"+room.Room+".*forbiddenCalls")
 	o.ctl("sip blocks delete user room:"+room.Room, "deleted")
 	o.ctl("sip blocks add caller +44 -for 1h", "blocked")
 	o.ctl("sip cdrs -since 1h -number +19002345678", `^STARTED.*\n.*outbound.*\+19002345678.* 403 .*premium.*\n$`)
@@ -156,9 +156,9 @@ func TestSIPAdministration(t *testing.T) {
 	remote := startProcess(t, exec.Command(string(sotto), "sip", "-data", restored, "-config", writeFile(t, filepath.Join(files, "sip.toml"), config+ports)), nil)
 	o.awaitGateways(2)
 	o.ctl("sip trunks", "ctl: .*separate databases.*child, remote")
-	o.ctl("sip -gateway remote trunks set carrier max_calls=3", `(?s)username +u.*max_calls +3`)
+	o.ctl("sip -gateway remote trunks set carrier maxCalls=3", `(?s)username +u.*maxCalls +3`)
 	o.ctl("sip -gateway remote cdrs", `\+881612345678`)
-	o.ctl("sip -gateway child trunks get carrier", `max_calls +0`)
+	o.ctl("sip -gateway child trunks get carrier", `maxCalls +0`)
 
 	seen := s.output() + remote.output() + o.ctl("-json sip -gateway child trunks", "carrier") + o.ctl("-json sip -gateway child accounts", "desk")
 	for _, name := range must(filepath.Glob(filepath.Join(datadir.SIP(dir), "sip.db*")))(t) {

@@ -51,8 +51,8 @@ type GatewayInfo struct {
 	Version   string              `json:"version"`
 	Database  string              `json:"database" doc:"Identifier that is the same for gateways that share their settings and CDRs."`
 	Listen    string              `json:"listen,omitempty" doc:"Address of SIP over UDP and TCP."`
-	TLSListen string              `json:"tls_listen,omitempty"`
-	StartedAt time.Time           `json:"started_at"`
+	TLSListen string              `json:"tlsListen,omitempty"`
+	StartedAt time.Time           `json:"startedAt"`
 	Calls     int                 `json:"calls"`
 	Trunks    []store.TrunkStatus `json:"trunks"`
 }

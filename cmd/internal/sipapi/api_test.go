@@ -81,9 +81,9 @@ func TestOperations(t *testing.T) {
 		{"PUT /accounts/desk", `{"password":"classified-too"}`, 200, `"username":"desk"`},
 		{"GET /accounts", "", 200, "desk"},
 		{"GET /policy", "", 200, `"countries":[]`},
-		{"PUT /policy", `{"countries":["US"]}`, 422, "daily_calls"}, // an omitted cap must not become "no limit"
-		{"PUT /blocks/user/room:a%2Fb", `{}`, 200, "created_at"},
-		{"PUT /blocks/caller/+44", `{"expires_at":"2020-01-01T00:00:00Z"}`, 422, "future"},
+		{"PUT /policy", `{"countries":["US"]}`, 422, "dailyCalls"}, // an omitted cap must not become "no limit"
+		{"PUT /blocks/user/room:a%2Fb", `{}`, 200, "createdAt"},
+		{"PUT /blocks/caller/+44", `{"expiresAt":"2020-01-01T00:00:00Z"}`, 422, "future"},
 		{"DELETE /blocks/user/room:a%2Fb", "", 204, ""},
 		{"GET /blocks", "", 200, `{"blocks":[]}`},
 		{"GET /calls", "", 200, `"id":"c1"`},
@@ -122,8 +122,8 @@ func TestCSVExport(t *testing.T) {
 		t.Fatalf("%d rows, %v", len(rows), err)
 	}
 	for column, want := range map[string]string{
-		"started_at": "2030-01-02T03:04:05.000Z", "answered_at": "", "to": "+16502530000",
-		"from": "'+1+cmd|' /C calc'!A0", "user_agent": "' =1+1", "reason": `a "b", 電話`,
+		"startedAt": "2030-01-02T03:04:05.000Z", "answeredAt": "", "to": "+16502530000",
+		"from": "'+1+cmd|' /C calc'!A0", "userAgent": "' =1+1", "reason": `a "b", 電話`,
 	} {
 		if got := rows[count][slices.Index(rows[0], column)]; got != want {
 			t.Errorf("%s: %q, want %q", column, got, want)

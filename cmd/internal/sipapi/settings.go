@@ -142,7 +142,7 @@ type putBlock struct {
 // BlockTerms is the request body of a new block.
 type BlockTerms struct {
 	Reason    string    `json:"reason,omitempty"`
-	ExpiresAt time.Time `json:"expires_at,omitzero" required:"false" doc:"Default: never."`
+	ExpiresAt time.Time `json:"expiresAt,omitzero" required:"false" doc:"Default: never."`
 }
 
 func (h handlers) registerPolicy() {

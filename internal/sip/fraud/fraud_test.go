@@ -90,14 +90,14 @@ func TestDestinations(t *testing.T) {
 	f := withUS(t, store.Policy{AllowPrefixes: []string{"+4420", "+12125"}, DenyPrefixes: []string{"+1212", "+44207946"}})
 	for number, want := range map[string]string{
 		"(650) 253-0000": "", "+442083661177": "", "212 555 0123": "",
-		"212 736 5000": "forbidden denied_prefix", "+442079460123": "forbidden denied_prefix",
+		"212 736 5000": "forbidden deniedPrefix", "+442079460123": "forbidden deniedPrefix",
 		"1 900 234 5678": "forbidden premium", "+881612345678": "forbidden premium",
 		"876 523 0123": "forbidden country", "911": CodeEmergency, "12345": CodeInvalid,
 	} {
 		f.dial("ann", "r", number, want)
 	}
 	slices.Sort(f.alerts)
-	f.wantAlerts("country", "denied_prefix", "premium") // one a minute for each rule and user
+	f.wantAlerts("country", "deniedPrefix", "premium") // one a minute for each rule and user
 	check(t, f.store.DeleteRoute(t.Context(), "all"))
 	f.dial("ann", "r", ordinary, CodeNoRoute)
 }
@@ -107,17 +107,17 @@ func TestBurstIsBlockedUntilExpiryOrDeletion(t *testing.T) {
 	burst := func() {
 		f.dial("ann", "r", ordinary, "")
 		f.dial("ann", "r", ordinary, "")
-		f.dial("ann", "r", ordinary, "blocked burst_calls")
+		f.dial("ann", "r", ordinary, "blocked burstCalls")
 	}
 	burst()
 	f.dial("bob", "r", ordinary, "")
 	f.now = f.now.Add(59 * time.Minute)
-	f.dial("ann", "other", ordinary, "blocked burst_calls")
+	f.dial("ann", "other", ordinary, "blocked burstCalls")
 	f.now = f.now.Add(time.Minute)
 	burst()
 	check(t, f.store.DeleteBlock(t.Context(), store.BlockUser, "ann"))
 	burst()
-	f.wantAlerts("burst_calls", "burst_calls", "burst_calls")
+	f.wantAlerts("burstCalls", "burstCalls", "burstCalls")
 }
 
 func TestRulesOnlyAlertWithoutBlockMinutes(t *testing.T) {
@@ -125,7 +125,7 @@ func TestRulesOnlyAlertWithoutBlockMinutes(t *testing.T) {
 	for range 4 {
 		f.dial("ann", "r", ordinary, "")
 	}
-	f.wantAlerts("burst_calls")
+	f.wantAlerts("burstCalls")
 }
 
 // FR1: patterns in a user's calls raise an alert and a block.
@@ -136,10 +136,10 @@ func TestPatterns(t *testing.T) {
 			f.wantAlerts()
 			f.dial("ann", "r", ordinary, "")(seconds * time.Second)
 		}
-		f.dial("ann", "r", ordinary, "blocked short_calls")
-		f.wantAlerts("short_calls")
+		f.dial("ann", "r", ordinary, "blocked shortCalls")
+		f.wantAlerts("shortCalls")
 		page, _, err := f.store.CDRs(t.Context(), store.CDRFilter{})
-		if err != nil || len(page) != 5 || !slices.Equal(page[0].FraudRules, []string{"short_calls"}) {
+		if err != nil || len(page) != 5 || !slices.Equal(page[0].FraudRules, []string{"shortCalls"}) {
 			t.Errorf("CDRs: %+v, %v", page, err)
 		}
 	})
@@ -148,19 +148,19 @@ func TestPatterns(t *testing.T) {
 		for _, number := range []string{"6502530001", "6502530001", "6502530102", "6502530002", "6502530001"} {
 			f.dial("ann", "r", number, "")
 		}
-		f.dial("ann", "r", "6502530003", "blocked sequential_calls")
-		f.wantAlerts("sequential_calls")
+		f.dial("ann", "r", "6502530003", "blocked sequentialCalls")
+		f.wantAlerts("sequentialCalls")
 	})
 	t.Run("one destination", func(t *testing.T) {
 		f := withUS(t, store.Policy{DestinationRooms: 2, BlockMinutes: 60})
 		f.dial("ann", "1", ordinary, "")
 		f.dial("bob", "2", ordinary, "")
-		f.dial("eve", "3", ordinary, "blocked destination_meetings")
-		f.dial("ann", "1", ordinary, "blocked destination_meetings")
+		f.dial("eve", "3", ordinary, "blocked destinationMeetings")
+		f.dial("ann", "1", ordinary, "blocked destinationMeetings")
 		f.dial("eve", "3", "6502530001", "")
 		check(t, f.store.DeleteBlock(t.Context(), store.BlockDestination, ordinary))
 		f.dial("eve", "3", ordinary, "")
-		f.wantAlerts("destination_meetings")
+		f.wantAlerts("destinationMeetings")
 	})
 	t.Run("forbidden destinations", func(t *testing.T) {
 		f := withUS(t, store.Policy{ForbiddenCalls: 2, BlockMinutes: 60})
@@ -168,23 +168,23 @@ func TestPatterns(t *testing.T) {
 			f.dial("ann", "r", ordinary, "")
 			f.dial("ann", "r", "+19002345678", "forbidden premium")
 		}
-		f.dial("ann", "r", ordinary, "blocked forbidden_calls")
-		f.wantAlerts("premium", "forbidden_calls")
+		f.dial("ann", "r", ordinary, "blocked forbiddenCalls")
+		f.wantAlerts("premium", "forbiddenCalls")
 	})
 }
 
 func TestConcurrencyCaps(t *testing.T) {
 	f := withUS(t, store.Policy{MaxConcurrent: 2, MaxConcurrentPerMeeting: 1})
 	hangUp := f.dial("ann", "1", ordinary, "")
-	f.dial("bob", "1", ordinary, "limit max_concurrent_per_meeting")
+	f.dial("bob", "1", ordinary, "limit maxConcurrentPerMeeting")
 	f.dial("bob", "2", ordinary, "")
-	f.dial("eve", "3", ordinary, "limit max_concurrent")
+	f.dial("eve", "3", ordinary, "limit maxConcurrent")
 	hangUp(time.Second)
 	f.dial("eve", "3", ordinary, "")
 
 	f.now = f.now.Add(leaseDuration)
 	check(t, f.renewPermits(t.Context()))
-	f.dial("ann", "1", ordinary, "limit max_concurrent")
+	f.dial("ann", "1", ordinary, "limit maxConcurrent")
 	f.now = f.now.Add(leaseDuration) // the gateway of both calls has died
 	f.dial("ann", "1", ordinary, "")
 	f.wantAlerts()
@@ -194,15 +194,15 @@ func TestDailyCaps(t *testing.T) {
 	f := withUS(t, store.Policy{DailyCalls: 3, DailyCallsPerUser: 2, DailyMinutes: 100, MaxCallMinutes: 60})
 	f.dial("ann", "r", ordinary, "")(30 * time.Minute)
 	f.dial("ann", "r", ordinary, "")(30 * time.Minute)
-	f.dial("ann", "r", ordinary, "limit daily_calls_per_user")
+	f.dial("ann", "r", ordinary, "limit dailyCallsPerUser")
 	if permit, err := f.Authorize(t.Context(), Request{ID: "c", User: "bob", Number: ordinary}); err != nil || permit.MaxDuration != 40*time.Minute {
 		t.Errorf("with 40 minutes left: %v, %v", permit.MaxDuration, err)
 	}
-	f.dial("eve", "r", ordinary, "limit daily_calls")
+	f.dial("eve", "r", ordinary, "limit dailyCalls")
 	f.now = f.now.Add(24 * time.Hour)
 	f.dial("ann", "r", ordinary, "")(100 * time.Minute)
-	f.dial("bob", "r", ordinary, "limit daily_minutes")
-	f.wantAlerts("daily_calls_per_user", "daily_calls", "daily_minutes")
+	f.dial("bob", "r", ordinary, "limit dailyMinutes")
+	f.wantAlerts("dailyCallsPerUser", "dailyCalls", "dailyMinutes")
 }
 
 func TestCapHoldsAcrossGateways(t *testing.T) {

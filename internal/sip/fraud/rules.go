@@ -39,7 +39,7 @@ func checkDestination(p store.Policy, n dialplan.Number) *finding {
 	allowed, denied := longestPrefix(p.AllowPrefixes, n.E164), longestPrefix(p.DenyPrefixes, n.E164)
 	switch {
 	case denied > 0 && denied >= allowed:
-		return &finding{rule: "denied_prefix", message: "calls to " + n.E164[:denied] + " are not allowed"}
+		return &finding{rule: "deniedPrefix", message: "calls to " + n.E164[:denied] + " are not allowed"}
 	case allowed > 0:
 		return nil
 	case n.IsPremium():
@@ -68,7 +68,7 @@ func decideAttempt(p store.Policy, a store.Attempt, forbidden *finding, history 
 		d.refusal = &Refusal{Code: CodeForbidden, Rule: forbidden.rule, Message: forbidden.message, Status: 403}
 		if reached(u.forbidden, p.ForbiddenCalls) {
 			d.findings = append(d.findings, finding{
-				"forbidden_calls", fmt.Sprintf("more than %d attempts at forbidden destinations in 10 minutes", p.ForbiddenCalls), store.BlockUser,
+				"forbiddenCalls", fmt.Sprintf("more than %d attempts at forbidden destinations in 10 minutes", p.ForbiddenCalls), store.BlockUser,
 			})
 		} else if p.ForbiddenCalls > 0 {
 			d.state = store.AttemptForbidden
@@ -88,11 +88,11 @@ func decideAttempt(p store.Policy, a store.Attempt, forbidden *finding, history 
 		used, max  int
 		alerts     bool
 	}{
-		{"daily_calls", "outbound calls in 24 hours", u.calls, p.DailyCalls, true},
-		{"daily_calls_per_user", "outbound calls per user in 24 hours", u.userCalls, p.DailyCallsPerUser, true},
-		{"daily_minutes", "outbound minutes in 24 hours", int(u.duration / time.Minute), p.DailyMinutes, true},
-		{"max_concurrent", "concurrent outbound calls", u.active, p.MaxConcurrent, false},
-		{"max_concurrent_per_meeting", "concurrent outbound calls per meeting", u.roomActive, p.MaxConcurrentPerMeeting, false},
+		{"dailyCalls", "outbound calls in 24 hours", u.calls, p.DailyCalls, true},
+		{"dailyCallsPerUser", "outbound calls per user in 24 hours", u.userCalls, p.DailyCallsPerUser, true},
+		{"dailyMinutes", "outbound minutes in 24 hours", int(u.duration / time.Minute), p.DailyMinutes, true},
+		{"maxConcurrent", "concurrent outbound calls", u.active, p.MaxConcurrent, false},
+		{"maxConcurrentPerMeeting", "concurrent outbound calls per meeting", u.roomActive, p.MaxConcurrentPerMeeting, false},
 	} {
 		if reached(limit.used, limit.max) {
 			message := fmt.Sprintf("the limit of %d %s is reached", limit.max, limit.unit)
@@ -168,16 +168,16 @@ func measureUsage(a store.Attempt, history []store.Attempt) usage {
 
 func checkPatterns(p store.Policy, u usage) (findings []finding) {
 	if reached(u.burst, p.BurstCalls) {
-		findings = append(findings, finding{"burst_calls", fmt.Sprintf("more than %d calls in a minute", p.BurstCalls), store.BlockUser})
+		findings = append(findings, finding{"burstCalls", fmt.Sprintf("more than %d calls in a minute", p.BurstCalls), store.BlockUser})
 	}
 	if reached(len(u.neighbours), p.SequentialCalls) {
 		findings = append(findings, finding{
-			"sequential_calls", fmt.Sprintf("more than %d adjacent numbers called in 10 minutes", p.SequentialCalls), store.BlockUser,
+			"sequentialCalls", fmt.Sprintf("more than %d adjacent numbers called in 10 minutes", p.SequentialCalls), store.BlockUser,
 		})
 	}
 	if reached(len(u.otherRooms), p.DestinationRooms) {
 		findings = append(findings, finding{
-			"destination_meetings", fmt.Sprintf("more than %d meetings called the same number in an hour", p.DestinationRooms), store.BlockDestination,
+			"destinationMeetings", fmt.Sprintf("more than %d meetings called the same number in an hour", p.DestinationRooms), store.BlockDestination,
 		})
 	}
 	return findings
@@ -192,5 +192,5 @@ func checkShortCalls(p store.Policy, user string, history []store.Attempt) (find
 		}
 	}
 	message := fmt.Sprintf("more than %d short or unanswered calls in 10 minutes", p.ShortCalls)
-	return finding{"short_calls", message, store.BlockUser}, short > p.ShortCalls
+	return finding{"shortCalls", message, store.BlockUser}, short > p.ShortCalls
 }

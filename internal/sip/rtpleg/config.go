@@ -81,7 +81,7 @@ type Config struct {
 type State struct {
 	// SDP is the leg's last session description without its key material.
 	SDP        string `json:"sdp"`
-	SampleRate int    `json:"sample_rate"`
+	SampleRate int    `json:"sampleRate"`
 }
 
 // Processor consumes the caller's audio and produces the audio that the caller hears.

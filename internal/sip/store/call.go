@@ -5,7 +5,7 @@ import "time"
 // CDR is the call detail record of one call. It contains no keypad digits and no meeting code.
 type CDR struct {
 	ID        string `json:"id"`
-	CallID    string `json:"call_id" doc:"SIP Call-ID."`
+	CallID    string `json:"callId" doc:"SIP Call-ID."`
 	Gateway   string `json:"gateway"`
 	Direction string `json:"direction" enum:"inbound,outbound"`
 	Trunk     string `json:"trunk,omitempty"`
@@ -16,21 +16,21 @@ type CDR struct {
 	User      string `json:"user,omitempty" doc:"User who requested an outbound call."`
 	Encrypted bool   `json:"encrypted,omitempty" doc:"The meeting was end-to-end encrypted."`
 
-	StartedAt   time.Time `json:"started_at"`
-	RingingAt   time.Time `json:"ringing_at,omitzero" required:"false"`
-	AnsweredAt  time.Time `json:"answered_at,omitzero" required:"false"`
-	EndedAt     time.Time `json:"ended_at,omitzero" required:"false"`
-	BillSeconds int64     `json:"bill_seconds" doc:"From answer to end, rounded up."` // set by Complete
+	StartedAt   time.Time `json:"startedAt"`
+	RingingAt   time.Time `json:"ringingAt,omitzero" required:"false"`
+	AnsweredAt  time.Time `json:"answeredAt,omitzero" required:"false"`
+	EndedAt     time.Time `json:"endedAt,omitzero" required:"false"`
+	BillSeconds int64     `json:"billSeconds" doc:"From answer to end, rounded up."` // set by Complete
 
 	Status       int    `json:"status" doc:"Final SIP status code of the INVITE."`
 	Reason       string `json:"reason,omitempty" doc:"Why the call ended or was refused."`
 	Q850         int    `json:"q850,omitempty" doc:"Q.850 cause."`
-	EndedBy      string `json:"ended_by,omitempty" doc:"phone, host or gateway."`
-	CodeAttempts int    `json:"code_attempts,omitempty" doc:"Meeting codes entered."`
+	EndedBy      string `json:"endedBy,omitempty" doc:"phone, host or gateway."`
+	CodeAttempts int    `json:"codeAttempts,omitempty" doc:"Meeting codes entered."`
 
 	Signaling  Signaling `json:"signaling"`
 	Media      Media     `json:"media"`
-	FraudRules []string  `json:"fraud_rules,omitempty" doc:"Fraud rules that the call triggered."`
+	FraudRules []string  `json:"fraudRules,omitempty" doc:"Fraud rules that the call triggered."`
 }
 
 // Signaling describes the SIP side of a call.
@@ -38,21 +38,21 @@ type Signaling struct {
 	Transport  string `json:"transport,omitempty"`
 	TLS        string `json:"tls,omitempty" doc:"Version and cipher suite."`
 	Peer       string `json:"peer,omitempty" doc:"IP address and port."`
-	UserAgent  string `json:"user_agent,omitempty"`
-	Asserted   string `json:"asserted_identity,omitempty" doc:"P-Asserted-Identity."`
+	UserAgent  string `json:"userAgent,omitempty"`
+	Asserted   string `json:"assertedIdentity,omitempty" doc:"P-Asserted-Identity."`
 	Diversion  string `json:"diversion,omitempty"`
-	TrunkTries int    `json:"trunk_tries,omitempty" doc:"Trunks tried for an outbound call."`
+	TrunkTries int    `json:"trunkTries,omitempty" doc:"Trunks tried for an outbound call."`
 }
 
 // Media describes the RTP side of a call.
 type Media struct {
 	Codec           string  `json:"codec,omitempty"`
 	SRTP            string  `json:"srtp,omitempty" doc:"Keying and protection profile; empty for plain RTP."`
-	PacketsSent     int64   `json:"packets_sent"`
-	PacketsReceived int64   `json:"packets_received"`
-	PacketsLost     int64   `json:"packets_lost"`
-	JitterSeconds   float64 `json:"jitter_seconds"`
-	RTTSeconds      float64 `json:"rtt_seconds"`
+	PacketsSent     int64   `json:"packetsSent"`
+	PacketsReceived int64   `json:"packetsReceived"`
+	PacketsLost     int64   `json:"packetsLost"`
+	JitterSeconds   float64 `json:"jitterSeconds"`
+	RTTSeconds      float64 `json:"rttSeconds"`
 }
 
 // LiveCall is a call in progress, with its CDR so far. It is not stored.
@@ -75,6 +75,6 @@ type Registration struct {
 	Username  string    `json:"username"`
 	Contact   string    `json:"contact"`
 	Source    string    `json:"source"`
-	UserAgent string    `json:"user_agent,omitempty"`
-	ExpiresAt time.Time `json:"expires_at"`
+	UserAgent string    `json:"userAgent,omitempty"`
+	ExpiresAt time.Time `json:"expiresAt"`
 }

@@ -28,31 +28,31 @@ type Trunk struct {
 	Disabled bool   `json:"disabled,omitempty" doc:"The trunk carries no new calls."`
 
 	Networks        []netip.Prefix `json:"networks,omitempty" doc:"Source networks of the carrier's signaling, in CIDR notation."`
-	MediaNetworks   []netip.Prefix `json:"media_networks,omitempty" doc:"Networks from which RTP is accepted in addition to the signalled host."`
-	InboundUsername string         `json:"inbound_username,omitempty" doc:"Digest user name with which the carrier authenticates to the gateway."`
-	InboundPassword string         `json:"inbound_password,omitempty" writeOnly:"true" doc:"Never returned. Omit it to keep the stored one."`
-	ClientName      string         `json:"client_name,omitempty" doc:"DNS name that the carrier's TLS client certificate must have."`
+	MediaNetworks   []netip.Prefix `json:"mediaNetworks,omitempty" doc:"Networks from which RTP is accepted in addition to the signalled host."`
+	InboundUsername string         `json:"inboundUsername,omitempty" doc:"Digest user name with which the carrier authenticates to the gateway."`
+	InboundPassword string         `json:"inboundPassword,omitempty" writeOnly:"true" doc:"Never returned. Omit it to keep the stored one."`
+	ClientName      string         `json:"clientName,omitempty" doc:"DNS name that the carrier's TLS client certificate must have."`
 
 	Address  string `json:"address,omitempty" doc:"HOST or HOST:PORT of the carrier, for outbound calls, registration and keepalives. Without a port it is resolved as in RFC 3263."`
 	Username string `json:"username,omitempty" doc:"Digest user name with which the gateway authenticates to the carrier."`
 	Password string `json:"password,omitempty" writeOnly:"true" doc:"Never returned. Omit it to keep the stored one."`
 	Register bool   `json:"register,omitempty" doc:"The gateway registers with the carrier."`
-	AllowMD5 bool   `json:"allow_md5,omitempty" doc:"Challenge the carrier with MD5 instead of SHA-256."`
+	AllowMD5 bool   `json:"allowMd5,omitempty" doc:"Challenge the carrier with MD5 instead of SHA-256."`
 
 	Transport        string   `json:"transport,omitempty" enum:"udp,tcp,tls" doc:"Default udp. A tls trunk refuses calls over other transports."`
 	CA               string   `json:"ca,omitempty" doc:"PEM certificates that verify the carrier's certificate. Default: the system's."`
 	SRTP             string   `json:"srtp,omitempty" enum:"none,optional,required" doc:"Default: required with tls, otherwise optional."`
 	Keying           string   `json:"keying,omitempty" enum:"sdes,dtls" doc:"SRTP keying that the gateway offers if SRTP is required. Default: sdes with tls, otherwise dtls."`
 	Codecs           []string `json:"codecs,omitempty" doc:"PCMU, PCMA, G722 and opus, in order of preference. Default: all."`
-	KeepaliveSeconds int      `json:"keepalive_seconds,omitempty" doc:"Interval of OPTIONS requests. Default 30; -1 sends none."`
+	KeepaliveSeconds int      `json:"keepaliveSeconds,omitempty" doc:"Interval of OPTIONS requests. Default 30; -1 sends none."`
 
 	Region       string `json:"region,omitempty" doc:"ISO 3166 code of the country whose national format the carrier uses. Default: the policy's region."`
-	NumberFormat string `json:"number_format,omitempty" enum:"e164,digits,national" doc:"Format of numbers sent to the carrier. Default e164."`
-	DialPrefix   string `json:"dial_prefix,omitempty" doc:"Digits put before each called number."`
-	CallerID     string `json:"caller_id,omitempty" doc:"Calling number of outbound calls."`
+	NumberFormat string `json:"numberFormat,omitempty" enum:"e164,digits,national" doc:"Format of numbers sent to the carrier. Default e164."`
+	DialPrefix   string `json:"dialPrefix,omitempty" doc:"Digits put before each called number."`
+	CallerID     string `json:"callerId,omitempty" doc:"Calling number of outbound calls."`
 
-	MaxCalls      int  `json:"max_calls,omitempty" doc:"Concurrent calls per gateway. 0 is unlimited."`
-	AllowTransfer bool `json:"allow_transfer,omitempty" doc:"Accept REFER from this trunk."`
+	MaxCalls      int  `json:"maxCalls,omitempty" doc:"Concurrent calls per gateway. 0 is unlimited."`
+	AllowTransfer bool `json:"allowTransfer,omitempty" doc:"Accept REFER from this trunk."`
 }
 
 // Route maps a called number to a meeting (inbound) or a destination prefix to trunks (outbound).
@@ -72,9 +72,9 @@ type Route struct {
 type Account struct {
 	Username    string `json:"username,omitempty"`
 	Password    string `json:"password,omitempty" writeOnly:"true" doc:"At least 12 characters. Never returned. Omit it to keep the stored one."`
-	DisplayName string `json:"display_name,omitempty" doc:"Name in the participant list."`
+	DisplayName string `json:"displayName,omitempty" doc:"Name in the participant list."`
 	Language    string `json:"language,omitempty" enum:"en,ja" doc:"Language of the prompts."`
-	AllowMD5    bool   `json:"allow_md5,omitempty" doc:"Challenge with MD5 instead of SHA-256."`
+	AllowMD5    bool   `json:"allowMd5,omitempty" doc:"Challenge with MD5 instead of SHA-256."`
 	Disabled    bool   `json:"disabled,omitempty"`
 }
 
@@ -82,22 +82,22 @@ type Account struct {
 type Policy struct {
 	Region        string   `json:"region" doc:"ISO 3166 code of the country whose national format hosts may use. Empty: numbers must start with +."`
 	Countries     []string `json:"countries" doc:"ISO 3166 codes of the countries that may be called, or * for all. Empty disables dial-out."`
-	AllowPrefixes []string `json:"allow_prefixes" doc:"E.164 prefixes that may be called whatever their country and type."`
-	DenyPrefixes  []string `json:"deny_prefixes" doc:"E.164 prefixes that may not be called. The longest prefix of both lists decides."`
+	AllowPrefixes []string `json:"allowPrefixes" doc:"E.164 prefixes that may be called whatever their country and type."`
+	DenyPrefixes  []string `json:"denyPrefixes" doc:"E.164 prefixes that may not be called. The longest prefix of both lists decides."`
 
-	MaxConcurrent           int `json:"max_concurrent" minimum:"0" doc:"Concurrent outbound calls."`
-	MaxConcurrentPerMeeting int `json:"max_concurrent_per_meeting" minimum:"0" doc:"Concurrent outbound calls of one meeting."`
-	MaxCallMinutes          int `json:"max_call_minutes" minimum:"0" maximum:"1440" doc:"Duration after which a call is ended. 0 means 24 hours."`
-	DailyCalls              int `json:"daily_calls" minimum:"0" doc:"Outbound calls in 24 hours."`
-	DailyCallsPerUser       int `json:"daily_calls_per_user" minimum:"0" doc:"Outbound calls of one user in 24 hours."`
-	DailyMinutes            int `json:"daily_minutes" minimum:"0" doc:"Outbound minutes in 24 hours."`
+	MaxConcurrent           int `json:"maxConcurrent" minimum:"0" doc:"Concurrent outbound calls."`
+	MaxConcurrentPerMeeting int `json:"maxConcurrentPerMeeting" minimum:"0" doc:"Concurrent outbound calls of one meeting."`
+	MaxCallMinutes          int `json:"maxCallMinutes" minimum:"0" maximum:"1440" doc:"Duration after which a call is ended. 0 means 24 hours."`
+	DailyCalls              int `json:"dailyCalls" minimum:"0" doc:"Outbound calls in 24 hours."`
+	DailyCallsPerUser       int `json:"dailyCallsPerUser" minimum:"0" doc:"Outbound calls of one user in 24 hours."`
+	DailyMinutes            int `json:"dailyMinutes" minimum:"0" doc:"Outbound minutes in 24 hours."`
 
-	BurstCalls       int `json:"burst_calls" minimum:"0" doc:"Fraud rule: calls that one user may place in a minute."`
-	ForbiddenCalls   int `json:"forbidden_calls" minimum:"0" doc:"Fraud rule: attempts at forbidden destinations that one user may make in 10 minutes."`
-	ShortCalls       int `json:"short_calls" minimum:"0" doc:"Fraud rule: calls that are unanswered or shorter than 10 seconds that one user may place in 10 minutes."`
-	SequentialCalls  int `json:"sequential_calls" minimum:"0" doc:"Fraud rule: numbers differing only in their last two digits that one user may call in 10 minutes."`
-	DestinationRooms int `json:"destination_meetings" minimum:"0" doc:"Fraud rule: meetings that may call the same number in an hour."`
-	BlockMinutes     int `json:"block_minutes" minimum:"0" maximum:"525600" doc:"Duration of a block by a fraud rule. 0 only alerts."`
+	BurstCalls       int `json:"burstCalls" minimum:"0" doc:"Fraud rule: calls that one user may place in a minute."`
+	ForbiddenCalls   int `json:"forbiddenCalls" minimum:"0" doc:"Fraud rule: attempts at forbidden destinations that one user may make in 10 minutes."`
+	ShortCalls       int `json:"shortCalls" minimum:"0" doc:"Fraud rule: calls that are unanswered or shorter than 10 seconds that one user may place in 10 minutes."`
+	SequentialCalls  int `json:"sequentialCalls" minimum:"0" doc:"Fraud rule: numbers differing only in their last two digits that one user may call in 10 minutes."`
+	DestinationRooms int `json:"destinationMeetings" minimum:"0" doc:"Fraud rule: meetings that may call the same number in an hour."`
+	BlockMinutes     int `json:"blockMinutes" minimum:"0" maximum:"525600" doc:"Duration of a block by a fraud rule. 0 only alerts."`
 }
 
 // DefaultPolicy returns the policy of a new database. It allows no country.
@@ -123,8 +123,8 @@ type Block struct {
 	Value     string    `json:"value" doc:"A user as in CDRs, or an E.164 prefix."`
 	Rule      string    `json:"rule,omitempty" doc:"The fraud rule that created the block."`
 	Reason    string    `json:"reason,omitempty"`
-	CreatedAt time.Time `json:"created_at"`
-	ExpiresAt time.Time `json:"expires_at,omitzero" required:"false" doc:"Absent if the block is permanent."`
+	CreatedAt time.Time `json:"createdAt"`
+	ExpiresAt time.Time `json:"expiresAt,omitzero" required:"false" doc:"Absent if the block is permanent."`
 }
 
 // ActiveAt reports whether the block applies at the given time.

@@ -123,35 +123,35 @@ func prepareTrunk(t *Trunk, current *Snapshot) error {
 	p.requireOneOf("transport", t.Transport, "udp", "tcp", "tls")
 	p.requireOneOf("srtp", t.SRTP, SRTPNone, SRTPOptional, SRTPRequired)
 	p.requireOneOf("keying", t.Keying, "sdes", "dtls")
-	p.requireOneOf("number_format", t.NumberFormat, dialplan.FormatE164, dialplan.FormatDigits, dialplan.FormatNational)
+	p.requireOneOf("numberFormat", t.NumberFormat, dialplan.FormatE164, dialplan.FormatDigits, dialplan.FormatNational)
 	p.requireRegion("region", t.Region)
-	p.require(t.NumberFormat != dialplan.FormatNational || t.Region != "", "number_format national needs a region")
+	p.require(t.NumberFormat != dialplan.FormatNational || t.Region != "", "numberFormat national needs a region")
 	p.require(t.Keying != "sdes" || t.Transport == "tls", "keying sdes needs transport tls, because the keys are in the SDP")
 	p.require(t.Address == "" || isHostPort(t.Address), "address must be HOST or HOST:PORT, without sip:")
 	p.require(t.Address != "" || len(t.Networks) > 0 || t.InboundUsername != "" || t.ClientName != "",
-		"a trunk needs an address, networks, an inbound_username or a client_name")
+		"a trunk needs an address, networks, an inboundUsername or a clientName")
 	p.require(!t.Register || t.Address != "" && t.Username != "", "register needs an address and a username")
 	p.require(t.Username == "" || consistsOf(t.Username, userChars+"@", maxTextBytes), "username may have only letters, digits and .-_+~@")
 	p.require((t.Username == "") == (t.Password == ""), "username and password must be set together")
 	p.requireText("password", t.Password)
-	p.require(t.InboundUsername == "" || consistsOf(t.InboundUsername, userChars, maxNameBytes), "inbound_username may have only letters, digits and .-_+~")
-	p.require((t.InboundUsername == "") == (t.InboundPassword == ""), "inbound_username and inbound_password must be set together")
+	p.require(t.InboundUsername == "" || consistsOf(t.InboundUsername, userChars, maxNameBytes), "inboundUsername may have only letters, digits and .-_+~")
+	p.require((t.InboundUsername == "") == (t.InboundPassword == ""), "inboundUsername and inboundPassword must be set together")
 	p.require(t.InboundPassword == "" || utf8.RuneCountInString(t.InboundPassword) >= minPasswordChars,
-		"inbound_password must have at least %d characters", minPasswordChars)
-	p.requireText("inbound_password", t.InboundPassword)
-	p.require(t.ClientName == "" || consistsOf(t.ClientName, hostChars, 253), "client_name must be a DNS name")
-	p.require(t.ClientName == "" && t.CA == "" || t.Transport == "tls", "client_name and ca need transport tls")
+		"inboundPassword must have at least %d characters", minPasswordChars)
+	p.requireText("inboundPassword", t.InboundPassword)
+	p.require(t.ClientName == "" || consistsOf(t.ClientName, hostChars, 253), "clientName must be a DNS name")
+	p.require(t.ClientName == "" && t.CA == "" || t.Transport == "tls", "clientName and ca need transport tls")
 	p.require(t.CA == "" || len(t.CA) <= 32<<10 && !strings.Contains(t.CA, "PRIVATE KEY") && x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA)),
 		"ca must be at most 32 KiB of PEM certificates, without a private key")
-	p.require(t.KeepaliveSeconds >= -1 && t.KeepaliveSeconds <= 3600, "keepalive_seconds must be -1 or at most 3600")
-	p.require(t.MaxCalls >= 0, "max_calls must not be negative")
-	p.require(t.DialPrefix == "" || consistsOf(t.DialPrefix, digits+"*+", 20), "dial_prefix must be at most 20 digits, * or +")
+	p.require(t.KeepaliveSeconds >= -1 && t.KeepaliveSeconds <= 3600, "keepaliveSeconds must be -1 or at most 3600")
+	p.require(t.MaxCalls >= 0, "maxCalls must not be negative")
+	p.require(t.DialPrefix == "" || consistsOf(t.DialPrefix, digits+"*+", 20), "dialPrefix must be at most 20 digits, * or +")
 	t.CallerID = dialplan.Normalize(t.CallerID, cmp.Or(t.Region, current.Policy.Region))
-	p.require(t.CallerID == "" || consistsOf(strings.TrimPrefix(t.CallerID, "+"), digits, 20), "caller_id must be a telephone number")
-	t.Networks, t.MediaNetworks = p.maskNetworks("networks", t.Networks), p.maskNetworks("media_networks", t.MediaNetworks)
+	p.require(t.CallerID == "" || consistsOf(strings.TrimPrefix(t.CallerID, "+"), digits, 20), "callerId must be a telephone number")
+	t.Networks, t.MediaNetworks = p.maskNetworks("networks", t.Networks), p.maskNetworks("mediaNetworks", t.MediaNetworks)
 	for _, network := range t.Networks {
 		p.require(network.Bits() > 0 || t.InboundUsername != "" || t.ClientName != "",
-			"networks: %s would accept calls from any address; list the carrier's networks or set inbound_username", network)
+			"networks: %s would accept calls from any address; list the carrier's networks or set inboundUsername", network)
 	}
 	codecs, known := []string(nil), []string{"PCMU", "PCMA", "G722", "opus"}
 	for _, name := range t.Codecs {
@@ -184,7 +184,7 @@ func checkTrunkConflicts(t Trunk, current *Snapshot) error {
 			continue
 		}
 		if t.InboundUsername != "" && other.InboundUsername == t.InboundUsername {
-			return conflictf("trunk %q has the same inbound_username", other.Name)
+			return conflictf("trunk %q has the same inboundUsername", other.Name)
 		}
 		for _, network := range t.Networks {
 			if !t.Disabled && !other.Disabled && slices.Contains(other.Networks, network) {
@@ -251,14 +251,14 @@ func validateAccount(a Account, current *Snapshot) error {
 	p.require(consistsOf(a.Username, userChars, maxNameBytes) && a.Username[0] != '.', "username must be 1 to %d letters, digits or .-_+~", maxNameBytes)
 	p.require(utf8.RuneCountInString(a.Password) >= minPasswordChars, "password must have at least %d characters", minPasswordChars)
 	p.requireText("password", a.Password)
-	p.requireText("display_name", a.DisplayName)
+	p.requireText("displayName", a.DisplayName)
 	p.requireOneOf("language", a.Language, "en", "ja")
 	if err := p.err(); err != nil {
 		return err
 	}
 	for _, t := range current.Trunks {
 		if t.InboundUsername == a.Username {
-			return conflictf("trunk %q has the inbound_username %q", t.Name, a.Username)
+			return conflictf("trunk %q has the inboundUsername %q", t.Name, a.Username)
 		}
 	}
 	return nil
@@ -274,10 +274,10 @@ func preparePolicy(policy *Policy) error {
 		p.require(country == "*" || dialplan.IsRegion(policy.Countries[i]), "countries: %q is not an ISO 3166 country code such as US or JP", country)
 	}
 	for _, prefix := range policy.AllowPrefixes {
-		p.requirePrefix("allow_prefixes", prefix)
+		p.requirePrefix("allowPrefixes", prefix)
 	}
 	for _, prefix := range policy.DenyPrefixes {
-		p.requirePrefix("deny_prefixes", prefix)
+		p.requirePrefix("denyPrefixes", prefix)
 	}
 	p.require(max(len(policy.Countries), len(policy.AllowPrefixes), len(policy.DenyPrefixes)) <= maxListEntries,
 		"a list has more than %d entries", maxListEntries)
@@ -287,7 +287,7 @@ func preparePolicy(policy *Policy) error {
 		policy.ShortCalls, policy.SequentialCalls, policy.DestinationRooms, policy.BlockMinutes,
 	}
 	p.require(slices.Min(limits) >= 0 && slices.Max(limits) <= 10_000_000, "limits must be between 0 and 10000000")
-	p.require(policy.MaxCallMinutes <= 24*60, "max_call_minutes must be at most 1440")
+	p.require(policy.MaxCallMinutes <= 24*60, "maxCallMinutes must be at most 1440")
 	return p.err()
 }
 
@@ -303,7 +303,7 @@ func validateBlock(b Block) error {
 		p.require(false, "kind must be user, destination or caller")
 	}
 	p.requireText("reason", b.Reason)
-	p.require(b.ActiveAt(b.CreatedAt), "expires_at must be in the future")
+	p.require(b.ActiveAt(b.CreatedAt), "expiresAt must be in the future")
 	return p.err()
 }
 
