@@ -146,7 +146,10 @@ func (s *Signer) Verifier() *Verifier { return NewVerifier(s.Public()) }
 func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(redacted)) }
 
 // Verifier checks tokens.
-type Verifier struct{ keys []ed25519.PublicKey }
+type Verifier struct {
+	keys     []ed25519.PublicKey
+	verified verifiedSet
+}
 
 // NewVerifier accepts the tokens of any of the keys: during a change of keys there is more than one.
 func NewVerifier(keys ...ed25519.PublicKey) *Verifier { return &Verifier{keys: keys} }
@@ -166,7 +169,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 	if err != nil || len(signature) != ed25519.SignatureSize {
 		return Claims{}, fmt.Errorf("%w: malformed signature", ErrInvalid)
 	}
-	if !v.signed([]byte(signed), signature) {
+	if !v.verified.check(token, func() bool { return v.signed([]byte(signed), signature) }) {
 		return Claims{}, fmt.Errorf("%w: wrong signature", ErrInvalid)
 	}
 	text, err := encoding.DecodeString(signed[len(prefix):])
