@@ -2,6 +2,7 @@ package content
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -161,7 +162,7 @@ func (f *feedReader) reportFailure(ctx context.Context, space string, err error)
 	f.scanWithin(fastScanInterval)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if time.Since(f.lastFailure) > time.Minute {
+	if time.Since(f.lastFailure) > time.Minute && !errors.Is(err, errNoConsent) {
 		f.lastFailure = time.Now()
 		f.env.Log.Warn("changes not processed; retrying", "space", space, "err", err)
 	}

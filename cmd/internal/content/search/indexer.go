@@ -151,8 +151,13 @@ type segmentWriter struct {
 	postings int // in update
 }
 
-// analyzeMessage returns the searchable words of a message.
-func analyzeMessage(m envelope.Message) []terms.Word { return terms.Analyze(m.Text) }
+// analyzeMessage returns the searchable words of a message's file names and text.
+func analyzeMessage(m envelope.Message) (words []terms.Word) {
+	for _, file := range m.Files {
+		words = append(words, terms.Analyze(file.Name)...)
+	}
+	return append(words, terms.Analyze(m.Text)...)
+}
 
 func hashTerms(words []terms.Word) (ids []termID) {
 	for _, term := range terms.Distinct(words) {
