@@ -55,7 +55,7 @@ func fetchResource(t *testing.T, c *messaging.Client, space *messaging.Space) km
 }
 
 // Two officers enable search, members find inflected Japanese and English words in the spaces that
-// the KMS lists them in, and the core holds no plaintext (rows S1, S2, S3, S4, S5, S7, S11, TD3).
+// the KMS lists them in, and the core holds no plaintext (rows S1, S2, S4, S5, S7, TD3).
 func TestSearch(t *testing.T) {
 	t.Parallel()
 	ctx, lab := bounded(t), startLab(t, "[messaging]\nwrites_per_second = 1000\n[log]\nlevel = \"debug\"\n")
