@@ -47,6 +47,8 @@ if [ "${1:-}" = operations ]; then
   apt_packages+=(debootstrap systemd-container skopeo openssh-client zsh fish) # the files of `make dist`
   [ -x .tools/helm/bin/helm ] || micromamba create -q -y -p "$PWD/.tools/helm" -c conda-forge kubernetes-helm ||
     echo "deps: helm needs micromamba and conda-forge; its tests are skipped" >&2
+  [ -x .tools/seaweedfs/bin/weed ] || micromamba create -q -y -p "$PWD/.tools/seaweedfs" -c conda-forge seaweedfs ||
+    echo "deps: SeaweedFS needs micromamba and conda-forge; its tests are skipped" >&2
 fi
 
 if [ "${1:-}" = sip ]; then
