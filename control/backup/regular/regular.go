@@ -160,7 +160,6 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 	} else {
 		s.Failures, s.Why, s.Made, s.File, s.Bytes = 0, "", now, name.String(), size
 		k.log.Info("backup made", "file", name.String(), "bytes", size)
-		k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where)) // the next steps can be slow
 		k.lookAfter(ctx, name, retentionTime)
 	}
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
