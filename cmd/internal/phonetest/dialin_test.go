@@ -273,3 +273,16 @@ func TestReplacedPrompt(t *testing.T) {
 	phone.Call(t, a.NewMeeting(t).URI)
 	phone.Heard().AwaitTones(t, []int{600}, phoneTone)
 }
+
+func TestCallerInBreakoutRoom(t *testing.T) {
+	a := startAppliance(t, "")
+	m := a.NewMeeting(t)
+	host := a.JoinAsHost(t, m, "")
+	phone := siptest.StartPhone(t, siptest.PhoneConfig{})
+	phone.Call(t, m.URI)
+	caller := checkTwoWayAudio(t, host, phone.Heard())
+	check(t, host.OpenBreakouts(t.Context(), 0, wire.BreakoutPlan{Name: "Aside", Participants: []string{caller.ID}}))
+	phone.Heard().AwaitTones(t, nil, hostTone)
+	check(t, host.CloseBreakouts(t.Context(), 0))
+	checkTwoWayAudio(t, host, phone.Heard())
+}

@@ -29,6 +29,7 @@ type Appliance struct {
 	Binary, Dir string
 
 	configFile string
+	ownerToken string
 	separate   bool
 }
 
@@ -79,11 +80,31 @@ func StartSeparately(t testing.TB) *Appliance {
 	a.Start(t)
 	token, err := exec.Command(a.Binary, "ctl", "-data", a.Dir, "sip", "token").Output()
 	check(t, err)
-	config := a.formatGatewayConfig() + fmt.Sprintf("server_url = %q\nserver_token = %q\nserver_ca_file = %q\n",
-		a.URL, bytes.TrimSpace(token), filepath.Join(a.Dir, "tls", "cert.pem"))
-	cmd := exec.Command(a.Binary, "sip", "-data", newDataDir(t), "-config", writeFile(t, t.TempDir(), "sotto.toml", config))
-	StartProcess(t, cmd).AwaitOutput(t, gatewayReady)
+	a.startGateway(t, string(token), filepath.Join(a.Dir, "tls", "cert.pem"))
 	return a
+}
+
+// Server is an appliance or cluster that the test has started by itself.
+type Server struct {
+	URL, CAFile, OwnerToken, GatewayToken string
+}
+
+// StartGateway starts `sotto sip` for a server. The result's Process is the gateway, and it has no
+// admin API.
+func StartGateway(t testing.TB, server Server) *Appliance {
+	t.Helper()
+	a := newAppliance(t)
+	a.URL, a.ownerToken = server.URL, server.OwnerToken
+	a.Process = a.startGateway(t, server.GatewayToken, server.CAFile)
+	return a
+}
+
+func (a *Appliance) startGateway(t testing.TB, token, caFile string) *Process {
+	t.Helper()
+	config := a.formatGatewayConfig() + fmt.Sprintf("server_url = %q\nserver_token = %q\nserver_ca_file = %q\n", a.URL, strings.TrimSpace(token), caFile)
+	p := StartProcess(t, exec.Command(a.Binary, "sip", "-data", newDataDir(t), "-config", writeFile(t, t.TempDir(), "sotto.toml", config)))
+	p.AwaitOutput(t, gatewayReady)
+	return p
 }
 
 func newAppliance(t testing.TB) *Appliance {
@@ -126,7 +147,7 @@ func (a *Appliance) Start(t testing.TB) {
 // NewMeeting creates a room and a code for it.
 func (a *Appliance) NewMeeting(t testing.TB) Meeting {
 	t.Helper()
-	room, err := client.OpenMeeting(t.Context(), a.URL, InsecureTLS(), "")
+	room, err := client.OpenMeeting(t.Context(), a.URL, InsecureTLS(), a.ownerToken)
 	check(t, err)
 	var reply wire.CodeReply
 	check(t, json.Unmarshal(doRequest(t, http.MethodPost, a.URL+"/api/v1/meetings/"+room.Room+"/code", room.HostToken, nil), &reply))
