@@ -23,10 +23,11 @@ type Draft struct {
 	Mentions []string // accounts to notify; the appliance sees them
 	Thread   int64    // sequence number of the message to reply to
 	Meeting  string   // URL of a meeting that members are invited to join
+	Files    []File   // at most ten, each stored by Space.Upload
 }
 
 func (d Draft) plaintext() envelope.Message {
-	return envelope.Message{Text: d.Text, Mentions: d.Mentions, Meeting: d.Meeting}
+	return envelope.Message{Text: d.Text, Mentions: d.Mentions, Meeting: d.Meeting, Files: encodeFiles(d.Files)}
 }
 
 // Kind tells text messages from the appliance's notices.
@@ -55,6 +56,7 @@ type Message struct {
 
 	Text      string
 	Meeting   string
+	Files     []File
 	Accounts  []string            // that are mentioned, or that joined or left
 	Reactions map[string][]string // accounts by emoji
 	// Err wraps ErrUnreadable if the content cannot be decrypted.
@@ -87,6 +89,7 @@ func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
 			return out, err
 		default:
 			out.Text, out.Accounts, out.Meeting = content.Text, content.Mentions, content.Meeting
+			out.Files = decodeFiles(content.Files)
 		}
 	}
 	for _, r := range m.Reactions {
@@ -113,11 +116,14 @@ func (s *Space) messagePath(sequence int64) string {
 // Send sends a message and returns once it is durable. Messages are stored in the order of their
 // Send calls if each is made after the previous one has returned.
 func (s *Space) Send(ctx context.Context, draft Draft) (Message, error) {
+	if len(draft.Files) > wire.MaxFiles {
+		return Message{}, fmt.Errorf("messaging: a message has at most %d files", wire.MaxFiles)
+	}
 	id := cmp.Or(draft.ID, rand.Text())
 	var stored wire.Message
 	in := envelope.Context{Purpose: envelope.ForMessage, Message: id, Thread: draft.Thread}
 	if err := s.write(ctx, in, draft.plaintext(), func(sealed wire.Sealed, epoch int64) error {
-		request := wire.NewMessage{ID: id, Epoch: epoch, Thread: draft.Thread, Content: sealed, Mentions: draft.Mentions}
+		request := wire.NewMessage{ID: id, Epoch: epoch, Thread: draft.Thread, Content: sealed, Mentions: draft.Mentions, Files: listUploads(draft.Files)}
 		return s.client.api.do(ctx, http.MethodPost, s.path()+"/messages", request, &stored)
 	}); err != nil {
 		return Message{}, err
@@ -125,9 +131,10 @@ func (s *Space) Send(ctx context.Context, draft Draft) (Message, error) {
 	return s.decrypt(ctx, stored)
 }
 
-// Edit replaces the content of the account's own message; the draft's ID and Thread are ignored. It
-// fails with the code "conflict" if the message has been edited since it was read.
+// Edit replaces the content of the account's own message; the draft's ID, Thread and Files are
+// ignored. It fails with the code "conflict" if the message has been edited since it was read.
 func (s *Space) Edit(ctx context.Context, m Message, draft Draft) (Message, error) {
+	draft.Files = m.Files
 	var stored wire.Message
 	in := envelope.Context{Purpose: envelope.ForMessage, Message: m.ID, Thread: m.Thread, Revision: m.Revision + 1}
 	if err := s.write(ctx, in, draft.plaintext(), func(sealed wire.Sealed, epoch int64) error {

@@ -72,17 +72,23 @@ func (t *transport) do(ctx context.Context, method, path string, in, out any) er
 	}
 	defer func() { _ = response.Body.Close() }()
 	document, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case response.StatusCode >= http.StatusMultipleChoices:
-		problem := wire.Problem{Detail: response.Status}
-		_ = json.Unmarshal(document, &problem) // a proxy's error page has only its status
-		return &Error{response.StatusCode, problem.Code, problem.Detail}
-	case out == nil:
-		return nil
+	}
+	if err := parseRefusal(response, document); err != nil || out == nil {
+		return err
 	}
 	return json.Unmarshal(document, out)
+}
+
+// parseRefusal returns the *Error of an unsuccessful response, and otherwise nil.
+func parseRefusal(response *http.Response, body []byte) error {
+	if response.StatusCode < http.StatusMultipleChoices {
+		return nil
+	}
+	problem := wire.Problem{Detail: response.Status}
+	_ = json.Unmarshal(body, &problem) // a proxy's error page has only its status
+	return &Error{response.StatusCode, problem.Code, problem.Detail}
 }
 
 // permanent marks an error of the client itself that no retry can remove.

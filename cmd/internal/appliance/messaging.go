@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
+	"github.com/sotto-edge/sotto/internal/messaging/files"
 	"github.com/sotto-edge/sotto/internal/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
@@ -22,6 +23,7 @@ import (
 type messaging struct {
 	hub    *hub.Hub
 	server *api.Server
+	files  *files.Service
 	policy *messagingPolicy
 }
 
@@ -40,6 +42,9 @@ func openMessaging(a *appliance) (err error) {
 	if a.content, err = openContentHost(a, &service); err != nil {
 		return err
 	}
+	if m.files, err = openFiles(a, &service, m.policy); err != nil {
+		return err
+	}
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
@@ -47,6 +52,7 @@ func openMessaging(a *appliance) (err error) {
 	})
 	a.content.hub.Register(m.server)
 	m.policy.start(a, operations, m.server)
+	m.files.Register(m.server)
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
 	mux.Handle("/", a.meetings.handler)

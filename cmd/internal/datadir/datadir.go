@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
+	"github.com/sotto-edge/sotto/internal/messaging/files"
 	"github.com/sotto-edge/sotto/internal/messaging/index"
 	"github.com/sotto-edge/sotto/internal/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/messaging/settings"
@@ -69,7 +70,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 	return store.Config{
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
 		Domains: []*store.Domain{
-			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, settings.Domain, retention.Domain, outbox.Domain,
+			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, outbox.Domain,
 			contentlink.Domain, index.Domain,
 		},
 	}

@@ -1,12 +1,6 @@
 package wire
 
-import (
-	"errors"
-	"fmt"
-	"net/netip"
-	"regexp"
-	"slices"
-)
+import "regexp"
 
 // Limits and sizes of files (docs/reference/messaging-api.md#files).
 const (
@@ -36,54 +30,4 @@ type NewUpload struct {
 type Upload struct {
 	Chunks   int64 `json:"chunks" doc:"Number of chunks of the file."`
 	Received int64 `json:"received" doc:"Number of chunks that are stored, which is the index of the next one."`
-}
-
-// Client types that a FileRule can name.
-const (
-	ClientBrowser = "browser" // on a desktop system
-	ClientMobile  = "mobile"  // a browser or an application on a phone or a tablet
-	ClientApp     = "app"     // any other program that a user has signed in to
-	ClientBot     = "bot"     // a service account
-)
-
-// FilePolicy restricts the transfer of files. The zero value allows all.
-type FilePolicy struct {
-	Upload   FileRule `json:"upload,omitzero"`
-	Download FileRule `json:"download,omitzero"`
-}
-
-// FileRule allows a request that matches each list that is not empty.
-type FileRule struct {
-	Deny     bool     `json:"deny,omitempty" doc:"Refuse all requests."`
-	Clients  []string `json:"clients,omitempty" maxItems:"4" doc:"Allowed client types: browser, mobile, app, bot. Empty: all."`
-	Networks []string `json:"networks,omitempty" maxItems:"200" doc:"Allowed networks in CIDR notation. Empty: all."`
-	Groups   []string `json:"groups,omitempty" maxItems:"200" doc:"IDs of the allowed groups. Empty: all accounts."`
-}
-
-// Validate returns an error that names the first invalid entry.
-func (p FilePolicy) Validate() error {
-	if err := p.Upload.validate(); err != nil {
-		return fmt.Errorf("upload: %w", err)
-	}
-	if err := p.Download.validate(); err != nil {
-		return fmt.Errorf("download: %w", err)
-	}
-	return nil
-}
-
-func (r FileRule) validate() error {
-	for _, client := range r.Clients {
-		if !slices.Contains([]string{ClientBrowser, ClientMobile, ClientApp, ClientBot}, client) {
-			return fmt.Errorf("client type %q: want browser, mobile, app or bot", client)
-		}
-	}
-	for _, network := range r.Networks {
-		if prefix, err := netip.ParsePrefix(network); err != nil || prefix.Addr().Is4In6() {
-			return fmt.Errorf("network %q: want CIDR notation, such as 192.0.2.0/24", network)
-		}
-	}
-	if slices.Contains(r.Groups, "") {
-		return errors.New("a group ID is empty")
-	}
-	return nil
 }

@@ -1,0 +1,88 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+// maxAttempts is low because clients repeat their requests.
+const maxAttempts = 2
+
+// Bucket is a Store under a prefix in a bucket of an S3-compatible service.
+type Bucket struct {
+	s3           minio.Core
+	name, prefix string
+}
+
+// NewBucket returns the Store at https://HOST/BUCKET/PREFIX, where the prefix and ?region=REGION are
+// optional. key is ID:SECRET. It makes no request.
+func NewBucket(address, key string) (*Bucket, error) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return nil, errors.New("blobs: want https://host/bucket/prefix") // the address may contain a password
+	}
+	id, secret, _ := strings.Cut(strings.TrimSpace(key), ":")
+	client, err := minio.New(u.Host, &minio.Options{
+		Creds: credentials.NewStaticV4(id, secret, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"), MaxRetries: maxAttempts,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("blobs: %w", err)
+	}
+	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
+	return &Bucket{minio.Core{Client: client}, name, prefix}, nil
+}
+
+// Put implements Store.
+func (b *Bucket) Put(ctx context.Context, name Name, content io.Reader, size int64) error {
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true}
+	if _, err := b.s3.Client.PutObject(ctx, b.name, path.Join(b.prefix, name.path()), content, size, options); err != nil {
+		return fmt.Errorf("blobs: put %s: %w", name, err)
+	}
+	return nil
+}
+
+// Get implements Store.
+func (b *Bucket) Get(ctx context.Context, name Name) (io.ReadCloser, int64, error) {
+	body, info, _, err := b.s3.GetObject(ctx, b.name, path.Join(b.prefix, name.path()), minio.GetObjectOptions{})
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		err = fs.ErrNotExist
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("blobs: get %s: %w", name, err)
+	}
+	return body, info.Size, nil
+}
+
+// Remove implements Store.
+func (b *Bucket) Remove(ctx context.Context, name Name) error {
+	return b.removeObject(ctx, path.Join(b.prefix, name.path()))
+}
+
+// RemoveFile implements Store.
+func (b *Bucket) RemoveFile(ctx context.Context, file string) error {
+	for object := range b.s3.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: path.Join(b.prefix, filePath(file)) + "/", Recursive: true}) {
+		if object.Err != nil {
+			return fmt.Errorf("blobs: list %s: %w", file, object.Err)
+		}
+		if err := b.removeObject(ctx, object.Key); err != nil {
+			return err
+		}
+	}
+	return ctx.Err() // the listing may have ended early
+}
+
+func (b *Bucket) removeObject(ctx context.Context, key string) error {
+	if err := b.s3.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}); err != nil {
+		return fmt.Errorf("blobs: remove %s: %w", key, err)
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+)
+
+// Directory is a Store at a path of the local file system. It is created by the first Put.
+type Directory string
+
+// Put implements Store.
+func (d Directory) Put(_ context.Context, name Name, content io.Reader, size int64) error {
+	path := filepath.Join(string(d), name.path())
+	parent := filepath.Dir(path)
+	for _, dir := range []string{string(d), filepath.Dir(parent), parent} { // each new entry is synced
+		if err := atomicfile.Folder(dir); err != nil {
+			return fmt.Errorf("blobs: %w", err)
+		}
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return fmt.Errorf("blobs: %w", err)
+	}
+	if _, err = io.CopyN(file, content, size); err == nil {
+		err = errors.Join(file.Sync(), atomicfile.Sync(parent))
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		_ = os.Remove(path) // otherwise it goes with its file
+		return fmt.Errorf("blobs: %w", err)
+	}
+	return nil
+}
+
+// Get implements Store.
+func (d Directory) Get(_ context.Context, name Name) (io.ReadCloser, int64, error) {
+	file, err := os.Open(filepath.Join(string(d), name.path()))
+	if err != nil {
+		return nil, 0, fmt.Errorf("blobs: %w", err)
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, 0, fmt.Errorf("blobs: %w", errors.Join(err, file.Close()))
+	}
+	return file, info.Size(), nil
+}
+
+// Remove implements Store.
+func (d Directory) Remove(_ context.Context, name Name) error {
+	if err := os.Remove(filepath.Join(string(d), name.path())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("blobs: %w", err)
+	}
+	return nil
+}
+
+// RemoveFile implements Store.
+func (d Directory) RemoveFile(_ context.Context, file string) error {
+	dir := filepath.Join(string(d), filePath(file))
+	err := os.RemoveAll(dir)
+	if err == nil {
+		err = atomicfile.Sync(filepath.Dir(dir))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("blobs: %w", err)
+	}
+	return nil
+}
