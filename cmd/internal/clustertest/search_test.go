@@ -37,10 +37,10 @@ func TestSearchAcrossNodes(t *testing.T) {
 	}
 	officers := []string{filepath.Join(t.TempDir(), "olga"), filepath.Join(t.TempDir(), "otto")}
 	for _, file := range officers {
-		check(t, os.WriteFile(file, []byte(must(n1.Run(bounded(t), "kms", "officers", "add", filepath.Base(file)))(t)), 0o600))
+		check(t, os.WriteFile(file, []byte(must(n1.Run(bounded(t), "kms", "officers", "add", filepath.Base(file), "--config", n1.ConfigFile))(t)), 0o600))
 	}
 	for _, file := range officers {
-		must(n1.Run(bounded(t), "content", "enable", "search", "--officer-file", file))(t)
+		must(n1.Run(bounded(t), "content", "enable", "search", "--officer-file", file, "--config", n1.ConfigFile))(t)
 	}
 	for want := 1; want <= 2; want++ { // the second message comes after the first scan of the feed
 		ctx := bounded(t)

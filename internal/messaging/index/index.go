@@ -78,6 +78,7 @@ type Segment struct {
 	Ref
 	Stamp int64 // changes with every write; 0: the segment does not exist
 	// Stale means that it must be rebuilt, because its counters cover messages that have changed.
+	// Only then can its postings be out of the order of their messages.
 	Stale          bool
 	Oldest, Newest int64 // creation times of its messages, in microseconds
 }

@@ -33,31 +33,43 @@ type indexer struct {
 	cache *countersCache
 }
 
-// consume uses a batch only to find the segments to update. It reads their messages again, because
-// postings must be added in the order of sequence numbers.
+// task is the work on one segment.
+type task struct {
+	index.Ref
+	edited  []wire.Message
+	rebuild bool // if the segment is stale
+}
+
+// consume takes only edits from a batch. It reads new messages again, because their postings must be
+// added in the order of sequence numbers.
 func (x *indexer) consume(ctx context.Context, batch contentlink.Batch) error {
-	var numbers []int64
+	tasks := map[index.Ref]task{}
 	for _, m := range batch.Messages.Messages {
-		if m.Kind == wire.Text {
-			numbers = append(numbers, index.RefOf(batch.Space, m.Sequence).Number)
+		if m.Content == nil {
+			continue
 		}
+		ref := index.RefOf(batch.Space, m.Sequence)
+		t := task{Ref: ref, edited: tasks[ref].edited}
+		if m.Revision > 0 {
+			t.edited = append(t.edited, m)
+		}
+		tasks[ref] = t
 	}
-	slices.Sort(numbers)
-	for _, number := range slices.Compact(numbers) {
-		if err := x.updateSegment(ctx, index.Ref{Space: batch.Space, Number: number}); err != nil {
+	for _, t := range tasks {
+		if err := x.updateSegment(ctx, t); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// rebuildStale removes the terms of expired messages from the counters, which the feed does not
-// announce.
+// rebuildStale removes the terms of edited, deleted and expired messages from the counters. It runs
+// periodically, so that many changes of a segment cost one rebuild.
 func (x *indexer) rebuildStale(ctx context.Context) error {
 	for after := ""; ctx.Err() == nil; {
 		stale, err := index.ListStale.Call(ctx, x.env.Core, after)
 		for _, s := range stale {
-			after, err = s.Space, errors.Join(err, x.updateSegment(ctx, s.Ref))
+			after, err = s.Space, errors.Join(err, x.updateSegment(ctx, task{Ref: s.Ref, rebuild: true}))
 		}
 		if err != nil && ctx.Err() == nil {
 			x.env.Log.Warn("stale index segments not rebuilt; retrying", "err", err)
@@ -73,11 +85,12 @@ func (x *indexer) rebuildStale(ctx context.Context) error {
 	return nil
 }
 
-func (x *indexer) updateSegment(ctx context.Context, ref index.Ref) (err error) {
+func (x *indexer) updateSegment(ctx context.Context, t task) (err error) {
 	for range maxAttempts {
-		if err = x.tryUpdate(ctx, ref); !contentlink.HasCode(err, wire.CodeConflict) {
+		if err = x.tryUpdate(ctx, t); !contentlink.HasCode(err, wire.CodeConflict) {
 			break
 		}
+		t.rebuild = t.rebuild || len(t.edited) > 0 // an edit may be outdated
 	}
 	if errors.Is(err, content.ErrUnreadable) { // the KMS does not know the space, or has disabled its keys
 		return nil
@@ -85,10 +98,18 @@ func (x *indexer) updateSegment(ctx context.Context, ref index.Ref) (err error) 
 	return err
 }
 
-func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref) error {
-	w, err := x.openSegment(ctx, ref)
+func (x *indexer) tryUpdate(ctx context.Context, t task) error {
+	ref := t.Ref
+	w, err := x.openSegment(ctx, ref, t.rebuild)
 	if err != nil {
 		return err
+	}
+	for _, m := range t.edited {
+		if w.stale && m.Sequence <= w.counters.last { // otherwise its revision is indexed, or is read below
+			if err := w.addMessage(ctx, m); err != nil {
+				return err
+			}
+		}
 	}
 	through := (ref.Number + 1) * index.SegmentSize
 	for more := w.counters.last < through; more; {
@@ -109,9 +130,9 @@ func (x *indexer) tryUpdate(ctx context.Context, ref index.Ref) error {
 	return w.flush(ctx, false)
 }
 
-// openSegment continues a segment, or starts it again if it is stale or is under a key that a removed
-// member has.
-func (x *indexer) openSegment(ctx context.Context, ref index.Ref) (*segmentWriter, error) {
+// openSegment continues a segment, or starts it again if it is to be rebuilt or is under a key that a
+// removed member has.
+func (x *indexer) openSegment(ctx context.Context, ref index.Ref, rebuild bool) (*segmentWriter, error) {
 	resource, err := x.env.Keys.FetchResource(ctx, ref.Space)
 	if err != nil {
 		return nil, err
@@ -122,13 +143,13 @@ func (x *indexer) openSegment(ctx context.Context, ref index.Ref) (*segmentWrite
 	}
 	w, current := &segmentWriter{indexer: x}, resource.Current.String()
 	if len(segments) > 0 && segments[0].Ref == ref {
-		if w.update.Segment = segments[0]; !segments[0].Stale {
+		if w.update.Segment = segments[0]; !segments[0].Stale || !rebuild {
 			loaded, err := x.cache.load(ctx, segments[:1])
 			if err != nil {
 				return nil, err
 			}
 			if c := loaded[0].counters; c != nil && c.keyURI == current {
-				w.counters = c.clone()
+				w.counters, w.stale = c.clone(), segments[0].Stale
 				return w, nil
 			}
 		}
@@ -148,7 +169,8 @@ type segmentWriter struct {
 	*indexer
 	counters *counters
 	update   index.Update
-	postings int // in update
+	postings int  // in update
+	stale    bool // the segment was stale, and is not being rebuilt
 }
 
 // analyzeMessage returns the searchable words of a message's file names and text.
@@ -172,7 +194,7 @@ func (w *segmentWriter) addMessage(ctx context.Context, m wire.Message) error {
 			return err
 		}
 	}
-	w.counters.last = m.Sequence
+	w.counters.last = max(w.counters.last, m.Sequence)
 	if m.Content == nil {
 		return nil
 	}
@@ -208,10 +230,10 @@ func buildPostings(c *counters, ids []termID) (postings []index.Posting) {
 // flush stores the added messages. A partial segment stays stale, so that it is completed after a
 // crash.
 func (w *segmentWriter) flush(ctx context.Context, partial bool) (err error) {
-	if len(w.update.Entries) == 0 && !w.update.Replace && !w.update.Stale {
+	if len(w.update.Entries) == 0 && !w.update.Replace && w.update.Stale == w.stale {
 		return nil
 	}
-	w.update.Stale, w.update.Counters.Key = partial, w.counters.keyURI
+	w.update.Stale, w.update.Counters.Key = partial || w.stale, w.counters.keyURI
 	if w.update.Counters.Data, err = w.counters.seal(); err != nil {
 		return err
 	}

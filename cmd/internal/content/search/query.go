@@ -120,6 +120,7 @@ func (q *query) loadCounters(ctx context.Context, s *Searcher, round []*segmentS
 			scan.remaining = 0
 			continue
 		}
+		scan.Stale = scan.Stale || loaded[i].stamp != scan.Stamp
 		for _, id := range q.ids {
 			if _, count := scan.counters.find(id); count < scan.remaining {
 				scan.term, scan.remaining = id, count
@@ -172,7 +173,9 @@ func (q *query) readRound(ctx context.Context, s *Searcher, round []*segmentScan
 			if m == nil {
 				continue
 			}
-			scanOf[chunk[i]].Newest = m.Created.UnixMicro()
+			if scan := scanOf[chunk[i]]; !scan.Stale { // the postings of edits are out of order
+				scan.Newest = m.Created.UnixMicro()
+			}
 			if err := q.checkCandidate(ctx, s, chunk[i].Space, *m); err != nil {
 				return err
 			}
@@ -186,6 +189,9 @@ func (q *query) checkCandidate(ctx context.Context, s *Searcher, space string, m
 	position, _ := slices.BinarySearchFunc(q.hits, m, func(h wire.Hit, m wire.Message) int { return m.Created.Compare(h.Message.Created) })
 	if position > q.limit || m.Created.UnixMicro() >= q.before || q.sender != "" && m.Sender != q.sender {
 		return nil
+	}
+	if slices.ContainsFunc(q.hits, func(h wire.Hit) bool { return h.Space == space && h.Message.Sequence == m.Sequence }) {
+		return nil // an edit can be indexed twice
 	}
 	plaintext, err := s.env.Keys.OpenMessage(ctx, space, m)
 	if errors.Is(err, content.ErrUnreadable) {
