@@ -6,14 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/cmd/internal/datadir"
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/client/messaginglab"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/store"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -95,6 +99,9 @@ func TestSearch(t *testing.T) {
 	awaitHits(t, alice, "zorblats", private, english)
 	awaitHits(t, bob, "zorblats", english)
 	awaitHits(t, alice, "cancel quenvik")
+	if !slices.ContainsFunc(must(bob.Spaces(ctx))(t), func(s messaging.SpaceInfo) bool { return s.Title == title }) {
+		t.Error("the client cannot read the title")
+	}
 	if status := must(lab.Run(ctx, "content", "status", "--config", lab.ConfigFile))(t); !strings.Contains(status, "search: running") {
 		t.Errorf("status: %s", status)
 	}
@@ -138,4 +145,24 @@ func TestSearch(t *testing.T) {
 	send(t, own, "sent without consent")
 	check(t, lab.EnableService(ctx, "search"))
 	awaitHits(t, alice, "send", "sent without consent")
+
+	if countIndexRows(t, lab) == 0 {
+		t.Error("the index is empty")
+	}
+	must(lab.Run(ctx, "ctl", "--config", lab.ConfigFile, "messaging", "erase", alice.Account(), "--yes"))(t)
+	if n := countIndexRows(t, lab); n > 0 {
+		t.Errorf("%d rows of the index remain after the erasure of all messages", n)
+	}
+}
+
+func countIndexRows(t *testing.T, lab *messaginglab.Lab) (rows int) {
+	db := must(store.Inspect(bounded(t), datadir.CoreStore(lab.DataDir, config.Config{})))(t)
+	defer db.Close()
+	check(t, db.Dump(bounded(t), func(table store.Table, _ []any) error {
+		if strings.HasPrefix(table.Name, "msg_index_") {
+			rows++
+		}
+		return nil
+	}))
+	return rows
 }
