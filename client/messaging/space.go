@@ -42,6 +42,7 @@ type SpaceInfo struct {
 	External  bool // a member belongs to another organization
 	Members   int
 	Sequence  int64 // of the last message
+	Expired   int64 // sequence number up to which messages have expired; discard copies of them
 	Unread    int64
 	Mentioned bool // in an unread message
 	Notify    Notify
@@ -51,7 +52,7 @@ type SpaceInfo struct {
 func (c *Client) describe(ctx context.Context, s wire.Space) (SpaceInfo, error) {
 	info := SpaceInfo{
 		ID: s.ID, Resource: s.Resource(), Peer: s.Peer, Moderated: s.Moderated, Moderator: s.Role == wire.Moderator, External: s.External, Members: s.Members,
-		Sequence: s.Sequence, Unread: s.Sequence - s.Read, Mentioned: s.Mentioned > s.Read, Notify: Notify(s.Notify), Updated: s.Updated,
+		Sequence: s.Sequence, Expired: s.Expired, Unread: s.Sequence - s.Read, Mentioned: s.Mentioned > s.Read, Notify: Notify(s.Notify), Updated: s.Updated,
 	}
 	if s.Title == nil {
 		return info, nil

@@ -24,8 +24,8 @@ type MessageEvent struct {
 	New     bool // its sequence number has not been reported before
 }
 
-// SpaceEvent reports that the account has joined or left a space, or that its title or members
-// have changed.
+// SpaceEvent reports that the account has joined or left a space, that its title or members
+// have changed, or that messages have expired.
 type SpaceEvent struct {
 	Space *Space
 	Left  bool
@@ -82,7 +82,7 @@ type Watcher struct {
 type followed struct {
 	space *Space
 	Position
-	epoch int64
+	epoch, expired int64
 }
 
 // Watch connects to the event socket. With a nil cursor it reports what happens from now on.
@@ -153,11 +153,11 @@ func (w *Watcher) follow(state wire.Space, changed bool) {
 			position, changed = Position{state.JoinedVersion, state.JoinedSequence}, true
 			w.cursor[state.ID] = position
 		}
-		f = &followed{newSpace(w.client, state), position, state.Epoch}
+		f = &followed{newSpace(w.client, state), position, state.Epoch, state.Expired}
 		w.spaces[state.ID] = f
 	}
-	if changed || f.epoch != state.Epoch {
-		f.epoch = state.Epoch
+	if changed || f.epoch != state.Epoch || f.expired != state.Expired {
+		f.epoch, f.expired = state.Epoch, state.Expired
 		w.pending = append(w.pending, &SpaceEvent{Space: f.space})
 	}
 	if state.Version > f.Version {

@@ -26,8 +26,9 @@ type messagingCommands struct {
 		Get messagingSettingsGet `cmd:"" default:"1" help:"Show all settings."`
 		Set messagingSettingsSet `cmd:"" help:"Change settings of one section, for example: set retention days=365."`
 	} `cmd:"" help:"Manage an organization's messaging settings."`
-	Expire messagingExpire `cmd:"" help:"Delete expired messages now instead of within the hour."`
-	Erase  messagingErase  `cmd:"" help:"Delete all messages and reactions of a user. This cannot be undone."`
+	Rules  contactRuleCommands `cmd:"" help:"Manage the rules that say which accounts may share a space."`
+	Expire messagingExpire     `cmd:"" help:"Delete expired messages now instead of within the hour."`
+	Erase  messagingErase      `cmd:"" help:"Delete all messages and reactions of a user. This cannot be undone."`
 }
 
 type (

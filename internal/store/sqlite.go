@@ -56,7 +56,8 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 		return nil, err
 	}
 	address := func(more ...string) string {
-		q := url.Values{"_pragma": append([]string{"busy_timeout(5000)", "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)"}, more...), "_txlock": {"immediate"}}
+		// Without secure_delete, expired and erased rows would remain readable in free pages.
+		q := url.Values{"_pragma": append([]string{"busy_timeout(5000)", "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)", "secure_delete(1)"}, more...), "_txlock": {"immediate"}}
 		return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 	}
 	e := &sqliteEngine{counts: &s.counts, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}

@@ -48,7 +48,7 @@ func openMessaging(a *appliance) (err error) {
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
-		Authenticator: newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays),
+		Authenticator: groupRecorder{newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups},
 	})
 	a.content.hub.Register(m.server)
 	m.policy.start(a, operations, m.server)

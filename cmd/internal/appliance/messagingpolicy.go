@@ -9,18 +9,24 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
+	"github.com/sotto-edge/sotto/internal/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/messaging/index"
 	"github.com/sotto-edge/sotto/internal/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/obs"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 // messagingPolicy applies the organizations' settings and legal holds to spaces. Other features add
-// their settings to admin, and their cleanup to preserver.Removers, before the appliance serves.
+// their settings to admin, and their cleanup to preserver.Removers and eraser.Hooks, before the
+// appliance serves.
 type messagingPolicy struct {
 	admin     *messagingadmin.API
 	preserver *retention.Preserver
+	eraser    retention.Eraser
+	contacts  contacts.Checker
+	groups    *contacts.Groups
 }
 
 // newMessagingPolicy adds its hooks to the configuration of the spaces.
@@ -34,7 +40,27 @@ func newMessagingPolicy(a *appliance, service *spaces.Config) *messagingPolicy {
 		Record: a.meetings.activity.recordAdminRequest, Log: a.log,
 	})}
 	service.Observers = append(service.Observers, p.preserver.Observe)
+	p.groups = &contacts.Groups{Database: service.Database}
+	p.eraser.Hooks = append(p.eraser.Hooks, p.groups.Forget)
+	service.CheckMember, service.CheckWrite = p.contacts.CheckMember, p.contacts.CheckWrite
+	messagingadmin.RegisterSettings(p.admin, contacts.Settings)
 	return p
+}
+
+// groupRecorder records the groups of each authenticated account for the contact rules.
+type groupRecorder struct {
+	api.Authenticator
+	groups *contacts.Groups
+}
+
+// Authenticate implements api.Authenticator.
+func (g groupRecorder) Authenticate(r *http.Request) (token.Claims, error) {
+	claims, err := g.Authenticator.Authenticate(r)
+	if err == nil {
+		// A database outage must not look like an expired session. The next request tries again.
+		_ = g.groups.Record(r.Context(), wire.AccountName(claims.Subject, claims.Domain), claims.Groups, claims.Expires)
+	}
+	return claims, err
 }
 
 // start registers the operations and starts the expiry of messages.
@@ -43,7 +69,8 @@ func (p *messagingPolicy) start(a *appliance, service *spaces.Service, server *a
 	sweeper := retention.NewSweeper(retention.SweeperConfig{
 		Database: database, Spaces: service.Spaces, Preserver: p.preserver, Clock: a.meetings.store.NewRetentionClock(time.Now(), a.log), Log: a.log,
 	})
-	messagingadmin.RegisterRetention(p.admin, sweeper, retention.Eraser{Database: database, Spaces: service.Spaces})
+	p.eraser.Database, p.eraser.Spaces = database, service.Spaces
+	messagingadmin.RegisterRetention(p.admin, sweeper, &p.eraser)
 	registerHolds(server, retention.Holds{Database: database}, a.meetings.activity)
 	obs.Expose(a.metrics, "sotto_messaging_retention", func() (retention.Stats, error) { return sweeper.Stats(), nil })
 	a.group.Go("message retention", sweeper.Run)

@@ -9,7 +9,7 @@ import (
 
 // RegisterRetention adds the retention period, expiry and erasure. Legal holds are not here: the
 // admin token must not reach them.
-func RegisterRetention(a *API, sweeper *retention.Sweeper, eraser retention.Eraser) {
+func RegisterRetention(a *API, sweeper *retention.Sweeper, eraser *retention.Eraser) {
 	RegisterSettings(a, retention.Settings)
 	Register(a, "expire-messages", http.MethodPost, "/expire", "Delete expired messages now instead of within the hour",
 		func(ctx context.Context, _ *struct{}) (*Body[retention.Sweep], error) {

@@ -23,12 +23,14 @@ type Erasure struct {
 type Eraser struct {
 	Database spaces.Database
 	Spaces   spaces.Spaces
+	// Hooks delete what other features store about an account.
+	Hooks []func(tx *store.Tx, account string) error
 }
 
 // Erase deletes an account's messages and reactions in all spaces, including those that it has
 // left. Members lose them at once; a legal hold preserves them until its release. Repeating an
 // interrupted call continues it.
-func (r Eraser) Erase(ctx context.Context, account string) (result Erasure, err error) {
+func (r *Eraser) Erase(ctx context.Context, account string) (result Erasure, err error) {
 	if !wire.IsAccount(account) {
 		return result, wire.Errorf(wire.CodeBadRequest, "the account must have the form USER@DOMAIN")
 	}
@@ -54,7 +56,17 @@ func (r Eraser) Erase(ctx context.Context, account string) (result Erasure, err 
 			after = sequences[len(sequences)-1]
 		}
 	})
-	return result, err
+	if err != nil {
+		return result, err
+	}
+	return result, r.Database.Update(ctx, func(tx *store.Tx) error {
+		for _, erase := range r.Hooks {
+			if err := erase(tx, account); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func eraseBatch(e spaces.Editor, account string, sequences []int64) (result Erasure, _ error) {
