@@ -10,6 +10,13 @@ groups:
         annotations:
           summary: "The admin listener does not answer."
           description: "Check the process, its log and server.admin_allow."
+      - alert: SottoFault
+        expr: sotto_fault{fault=~"crash_loop|disk_full|certificate_invalid"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node has the fault {{ $labels.fault }}."
+          description: "/readyz and sotto doctor name the remedy."
       - alert: SottoDatabaseUnavailable
         expr: sotto_store_available == 0
         for: 1m
@@ -46,6 +53,13 @@ groups:
           description: "Review sotto ctl sip blocks and the call records."
   - name: sotto-warning
     rules:
+      - alert: SottoDiskLow
+        expr: sotto_disk_free_bytes < 2 * 1024^3
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 2 GiB is free in the data directory."
+          description: "Free space: backups stop at 512 MiB."
       - alert: SottoServiceRestarting
         expr: increase(sotto_service_starts_total[15m]) > 3
         labels: {severity: warning}

@@ -18,6 +18,40 @@ tests:
     alert_rule_test:
       - alertname: SottoDown
         eval_time: 30m
+  - name: SottoFault
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="disk_full"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoFault
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "disk_full"}
+            exp_annotations: {summary: "The node has the fault disk_full.", description: "/readyz and sotto doctor name the remedy."}
+  - name: SottoFault is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="disk_full"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoFault
+        eval_time: 30m
+  - name: SottoDiskLow
+    interval: 1m
+    input_series:
+      - {series: 'sotto_disk_free_bytes', values: '1000000000x40'}
+    alert_rule_test:
+      - alertname: SottoDiskLow
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Less than 2 GiB is free in the data directory.", description: "Free space: backups stop at 512 MiB."}
+  - name: SottoDiskLow is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_disk_free_bytes', values: '9000000000x40'}
+    alert_rule_test:
+      - alertname: SottoDiskLow
+        eval_time: 30m
   - name: SottoDatabaseUnavailable
     interval: 1m
     input_series:
