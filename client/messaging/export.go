@@ -2,6 +2,7 @@ package messaging
 
 import (
 	"archive/zip"
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +11,9 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 )
@@ -33,12 +36,13 @@ type exportPerson struct {
 }
 
 type exportSpace struct {
-	ID       string   `json:"id"`
-	Title    string   `json:"title,omitempty"`
-	Peer     string   `json:"peer,omitempty"`
-	Members  []string `json:"members"`
-	Messages int64    `json:"messages"`
-	Error    string   `json:"error,omitempty"`
+	ID          string            `json:"id"`
+	Title       string            `json:"title,omitempty"`
+	Peer        string            `json:"peer,omitempty"`
+	Members     []string          `json:"members"`
+	Messages    int64             `json:"messages"`
+	FailedFiles map[string]string `json:"failedFiles,omitempty"` // errors by path
+	Error       string            `json:"error,omitempty"`
 }
 
 type exportMessage struct {
@@ -53,7 +57,17 @@ type exportMessage struct {
 	Meeting   string              `json:"meeting,omitempty"`
 	Accounts  []string            `json:"accounts,omitempty"`
 	Reactions map[string][]string `json:"reactions,omitempty"`
+	Files     []exportFile        `json:"files,omitempty"`
 	Error     string              `json:"error,omitempty"`
+}
+
+type exportFile struct {
+	Name string `json:"name"`
+	Type string `json:"type,omitempty"`
+	Size int64  `json:"size"`
+	Path string `json:"path"`
+
+	file File
 }
 
 // exporter writes one archive.
@@ -64,8 +78,8 @@ type exporter struct {
 	accounts map[string]bool // that the archive names
 }
 
-// Export writes all the account's spaces, decrypted, as a ZIP archive in the format of
-// docs/reference/messaging-export.md. Content that cannot be decrypted is marked in the archive.
+// Export writes all the account's spaces and their files, decrypted, as a ZIP archive in the format
+// of docs/reference/messaging-export.md. Content that cannot be decrypted is marked in the archive.
 // After an error the archive is incomplete and cannot be opened.
 func (c *Client) Export(ctx context.Context, w io.Writer) error {
 	states, err := c.listStates(ctx)
@@ -144,6 +158,7 @@ func (e *exporter) writeMessages(ctx context.Context, space *Space, summary *exp
 	if err != nil {
 		return err
 	}
+	var files []exportFile // an archive has one open entry at a time
 	for after, more := int64(0), true; more; {
 		var page wire.Messages
 		path := fmt.Sprintf("%s/history?limit=%d&after=%d", space.path(), wire.MaxPageSize, after)
@@ -155,15 +170,52 @@ func (e *exporter) writeMessages(ctx context.Context, space *Space, summary *exp
 			if err != nil {
 				return err
 			}
-			if err := encoder.Encode(e.convertMessage(m)); err != nil {
+			record := e.convertMessage(m)
+			if err := encoder.Encode(record); err != nil {
 				return err
 			}
-			after = m.Sequence
+			after, files = m.Sequence, append(files, record.Files...)
 			summary.Messages++
 		}
 		more = page.More && len(page.Messages) > 0
 	}
+	summary.FailedFiles = map[string]string{}
+	for _, f := range files {
+		err := e.writeFile(f.Path, space.OpenFile(ctx, f.file))
+		if _, refused := errors.AsType[*Error](err); errors.Is(err, ErrUnreadable) || refused && !isTransient(err) {
+			summary.FailedFiles[f.Path] = err.Error()
+		} else if err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// writeFile creates no entry if the first chunk fails.
+func (e *exporter) writeFile(path string, content io.Reader) error {
+	reader := bufio.NewReader(content)
+	if _, err := reader.Peek(1); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	entry, err := e.createEntry(path)
+	if err == nil {
+		_, err = io.Copy(entry, reader)
+	}
+	return err
+}
+
+// sanitizeFileName returns a name that is one path element on every system. It keeps the end, which
+// has the extension.
+func sanitizeFileName(name string) string {
+	const maxRunes = 50
+	runes := []rune(strings.ReplaceAll(name, "..", "_"))
+	runes = runes[max(0, len(runes)-maxRunes):]
+	for i, r := range runes {
+		if !unicode.IsLetter(r) && !unicode.IsNumber(r) && !unicode.IsMark(r) && r != '.' && r != '-' {
+			runes[i] = '_'
+		}
+	}
+	return strings.TrimRight(string(runes), ".")
 }
 
 func (e *exporter) convertMessage(m Message) exportMessage {
@@ -176,6 +228,10 @@ func (e *exporter) convertMessage(m Message) exportMessage {
 	out := exportMessage{
 		Sequence: m.Sequence, Kind: m.Kind, Sender: m.Sender, Created: m.Created.UTC(), Thread: m.Thread, Revision: m.Revision, Deleted: m.Deleted,
 		Text: m.Text, Meeting: m.Meeting, Accounts: m.Accounts, Reactions: m.Reactions,
+	}
+	for i, f := range m.Files {
+		path := fmt.Sprintf("spaces/%s/files/%d-%d-%s", m.Space, m.Sequence, i+1, sanitizeFileName(f.Name))
+		out.Files = append(out.Files, exportFile{f.Name, f.Type, f.Size, path, f})
 	}
 	if m.Err != nil {
 		out.Error = m.Err.Error()
