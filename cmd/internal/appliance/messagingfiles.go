@@ -28,6 +28,7 @@ func openFiles(a *appliance, service *spaces.Config, policy *messagingPolicy) (*
 	})
 	service.Observers = append(service.Observers, s.Observe)
 	policy.preserver.Removers = append(policy.preserver.Removers, s.Release)
+	policy.eraser.Hooks = append(policy.eraser.Hooks, s.ReleaseUploads)
 	messagingadmin.RegisterSettings(policy.admin, files.Uploads)
 	messagingadmin.RegisterSettings(policy.admin, files.Downloads)
 	obs.Expose(a.metrics, "sotto_messaging_files", func() (files.Stats, error) { return s.Stats(), nil })

@@ -144,12 +144,13 @@ func TestRules(t *testing.T) {
 func TestInvalidPolicies(t *testing.T) {
 	each(t, func(f *fixture) {
 		for want, policy := range map[string]contacts.Policy{
-			"is not a domain":  {External: []string{"https://b.example"}},
-			"the limits are":   {Rules: make([]contacts.Rule, 101)},
-			"allow or deny":    {Rules: []contacts.Rule{rule("block", "*", "*")}},
-			"each side needs":  {Rules: []contacts.Rule{rule("deny", "*", "")}},
-			`"group:Sales" is`: {Rules: []contacts.Rule{rule("deny", "group:Sales", "*")}},
-			`"*:x" is`:         {Rules: []contacts.Rule{rule("deny", "*:x", "*")}},
+			"is not a domain":            {External: []string{"https://b.example"}},
+			"the limits are":             {Rules: make([]contacts.Rule, 101)},
+			"allow or deny":              {Rules: []contacts.Rule{rule("block", "*", "*")}},
+			"each side needs":            {Rules: []contacts.Rule{rule("deny", "*", "")}},
+			`"group:Sales" is`:           {Rules: []contacts.Rule{rule("deny", "group:Sales", "*")}},
+			`"account:bob@a.example" is`: {Rules: []contacts.Rule{rule("deny", "account:bob@a.example", "*")}},
+			`"*:x" is`:                   {Rules: []contacts.Rule{rule("deny", "*:x", "*")}},
 		} {
 			f.expect(f.write("a.example", policy), want)
 		}

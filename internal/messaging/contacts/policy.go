@@ -92,7 +92,7 @@ func isSelector(s string) bool {
 	case "organization":
 		return isDomain(value)
 	case "account":
-		return wire.IsAccount(value)
+		return wire.IsAccountWithID(value)
 	case "group": // a name in place of the ID would silently match nobody
 		return IsGroupID(value)
 	}

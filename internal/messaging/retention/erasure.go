@@ -31,8 +31,8 @@ type Eraser struct {
 // left. Members lose them at once; a legal hold preserves them until its release. Repeating an
 // interrupted call continues it.
 func (r *Eraser) Erase(ctx context.Context, account string) (result Erasure, err error) {
-	if !wire.IsAccount(account) {
-		return result, wire.Errorf(wire.CodeBadRequest, "the account must have the form USER@DOMAIN")
+	if !wire.IsAccountWithID(account) {
+		return result, wire.Errorf(wire.CodeBadRequest, "the account must have the form USER@DOMAIN, with the user ID and not an email address")
 	}
 	reacted := `%"` + strings.ReplaceAll(account, "_", `\_`) + `"%`
 	err = visitSpaces(ctx, r.Database, func(space spaceSummary) error {

@@ -78,8 +78,8 @@ func normalizeScope(scope wire.HoldScope) (wire.HoldScope, error) {
 	switch {
 	case len(scope.Accounts)+len(scope.Spaces) == 0:
 		return scope, wire.Errorf(wire.CodeBadRequest, "a hold needs an account or a space")
-	case slices.ContainsFunc(scope.Accounts, func(a string) bool { return !wire.IsAccount(a) }):
-		return scope, wire.Errorf(wire.CodeBadRequest, "each account must have the form USER@DOMAIN")
+	case slices.ContainsFunc(scope.Accounts, func(a string) bool { return !wire.IsAccountWithID(a) }):
+		return scope, wire.Errorf(wire.CodeBadRequest, "each account must have the form USER@DOMAIN, with the user ID and not an email address")
 	case slices.ContainsFunc(scope.Spaces, func(id string) bool { return !wire.IsSpaceID(id) }):
 		return scope, wire.Errorf(wire.CodeBadRequest, "each space must be a UUID")
 	}

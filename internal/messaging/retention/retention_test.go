@@ -282,7 +282,7 @@ func TestInvalidHolds(t *testing.T) {
 		}
 		failure := func(_ wire.Hold, err error) error { return err }
 		expect(wire.CodeBadRequest, failure(f.holds.Place(ctx, officer, "new", wire.HoldScope{})))
-		expect(wire.CodeBadRequest, failure(f.holds.Place(ctx, officer, "new", wire.HoldScope{Accounts: []string{"bob"}})))
+		expect(wire.CodeBadRequest, failure(f.holds.Place(ctx, officer, "new", wire.HoldScope{Accounts: []string{"bob@example.org"}})))
 		expect(wire.CodeConflict, failure(f.holds.Place(ctx, officer, "matter", wire.HoldScope{Accounts: []string{bob}})))
 		expect(wire.CodeNotFound, failure(f.holds.Place(ctx, "u_officer@other.example", "new", scope)))
 		expect(wire.CodeNotFound, failure(f.holds.Release(ctx, "u_officer@other.example", "matter")))

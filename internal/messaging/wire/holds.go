@@ -1,9 +1,18 @@
 package wire
 
-import "time"
+import (
+	"regexp"
+	"time"
+)
 
 // DeletedByPolicy is the DeletedBy of a message that has expired or whose sender was erased.
 const DeletedByPolicy = "policy"
+
+var generatedID = regexp.MustCompile(`^[a-z]{1,3}_[a-z0-9]+@`)
+
+// IsAccountWithID is IsAccount, but refuses what looks like an email address. In a hold or a rule,
+// an address would silently match nobody.
+func IsAccountWithID(s string) bool { return IsAccount(s) && generatedID.MatchString(s) }
 
 // HoldScope is the subject of a legal hold.
 type HoldScope struct {
