@@ -1,4 +1,4 @@
-// Rows A9, F6 and C17: two browsers converse, and a third device shows the history.
+// Messaging through the page, with three browser profiles.
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, Server } from './lab.mjs'
@@ -16,6 +16,7 @@ after(async () => {
   await server.stop()
 })
 
+// Rows A9, F6 and C17.
 test('two browsers converse, also offline, and a third device shows the history', { timeout: 240_000 }, async () => {
   const [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name)))
   await alice.claim(server)
