@@ -10864,6 +10864,10 @@ var j_ = class {
 	merge(e) {
 		(this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
 	}
+	expire(e) {
+		for (let t of this.bySequence.keys()) t <= e && this.bySequence.delete(t);
+		this.sorted = null;
+	}
 	async loadPage() {
 		let { messages: e, more: t } = await this.fetchPage(this.loaded ? this.floor : 0);
 		for (let t of e) this.merge(t);
@@ -10887,7 +10891,7 @@ var j_ = class {
 		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Ug(t), this.path = `/spaces/${t.id}`, this.writer = new j_(e, t), this.members = new M_(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, read: s, mentioned: c, notify: l, updated: u } } = this;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this;
 		return {
 			title: t ?? "",
 			titleUnreadable: t === null,
@@ -10897,11 +10901,12 @@ var j_ = class {
 			members: a,
 			external: i || this.members.hasExternal,
 			sequence: o,
-			read: s,
-			unread: Math.max(0, o - s),
-			mentioned: c > s,
-			notify: l,
-			updated: new Date(u)
+			expired: s,
+			read: c,
+			unread: Math.max(0, o - c),
+			mentioned: l > c,
+			notify: u,
+			updated: new Date(d)
 		};
 	}
 	timeline(e = 0) {
@@ -10977,12 +10982,12 @@ var j_ = class {
 	async update(e) {
 		let t = this.state;
 		if (e.epoch < t.epoch) return;
-		this.state = {
+		if (this.state = {
 			...e,
 			sequence: Math.max(e.sequence, t.sequence),
 			read: Math.max(e.read, t.read),
 			mentioned: Math.max(e.mentioned, t.mentioned)
-		}, e.epoch !== t.epoch && this.writer.forgetKey();
+		}, e.epoch !== t.epoch && this.writer.forgetKey(), e.expired > t.expired) for (let t of this.timelines.values()) t.expire(e.expired);
 		let { title: n } = e;
 		if (!n) this.title = {
 			data: "",

@@ -7,14 +7,14 @@ import type * as wire from './wire';
 
 const notice = (sequence: number, version: number): wire.Message => ({ sequence, version, id: `m${sequence}`, kind: 'joined', sender: 'b@x', created: '2026-01-01T00:00:00Z' });
 
-test('a gap in the versions is read from the changes, and each message is new once, in order', async () => {
+test('a gap in the versions is read from the changes, and each message is new once, in order, until it expires', async () => {
   const responses: Record<string, wire.Messages> = {
     'messages?thread=0&before=0&after=0&limit=50': { messages: [notice(1, 1)], version: 1, more: false },
     'changes?limit=200&after=2': { messages: [notice(4, 4), notice(3, 5)], version: 5, more: true },
     'changes?limit=200&after=5': { messages: [notice(1, 6)], version: 6, more: false },
   };
   const transport = { call: async (_: string, path: string) => responses[path.replace('/spaces/s/', '')] } as Transport;
-  const state = { id: 's', domain: 'x', sequence: 1, version: 1, read: 1, mentioned: 0 } as wire.Space;
+  const state = { id: 's', domain: 'x', sequence: 1, version: 1, expired: 0, read: 1, mentioned: 0 } as wire.Space;
   const space = new Space({ transport, backend: { account: 'a@x' } as Backend, changed: () => {} }, state);
   const reported: [number, boolean][] = [];
   const follower = new Follower(space, { version: 1, sequence: 1 }, transport, (message, isNew) => reported.push([message.sequence, isNew]));
@@ -23,4 +23,6 @@ test('a gap in the versions is read from the changes, and each message is new on
   expect(reported).toEqual([[2, true], [1, false], [3, true], [4, true]]);
   expect(space.timeline().messages.map((message) => message.version)).toEqual([6, 2, 5, 4]);
   expect(space.info.unread).toBe(3);
+  await follower.refresh({ ...state, expired: 2 });
+  expect(space.timeline().messages.map((message) => message.sequence)).toEqual([3, 4]);
 });

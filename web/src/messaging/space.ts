@@ -30,6 +30,8 @@ export interface SpaceInfo {
   readonly members: number;
   /** The sequence number of the last message. */
   readonly sequence: number;
+  /** The sequence number up to which messages have expired. Discard your copies of them. */
+  readonly expired: number;
   /** The sequence number up to which the account has read. */
   readonly read: number;
   /** The number of unread messages, replies and notices. */
@@ -85,10 +87,10 @@ export class Space {
 
   /** The current state. */
   get info(): SpaceInfo {
-    const { peer, title: { text }, state: { moderated, role, external, members, sequence, read, mentioned, notify, updated } } = this;
+    const { peer, title: { text }, state: { moderated, role, external, members, sequence, expired, read, mentioned, notify, updated } } = this;
     return {
       title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, members,
-      external: external || this.members.hasExternal, sequence, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
+      external: external || this.members.hasExternal, sequence, expired, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
     };
   }
 
@@ -163,6 +165,7 @@ export class Space {
       ...state, sequence: Math.max(state.sequence, before.sequence), read: Math.max(state.read, before.read), mentioned: Math.max(state.mentioned, before.mentioned),
     };
     if (state.epoch !== before.epoch) this.writer.forgetKey();
+    if (state.expired > before.expired) for (const timeline of this.timelines.values()) timeline.expire(state.expired);
     const { title } = state;
     if (!title) this.title = { data: '', text: '' };
     else if (title.content.data !== this.title.data) {

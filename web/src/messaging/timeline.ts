@@ -61,6 +61,12 @@ export class Timeline {
     this.sorted = null;
   }
 
+  /** @internal Discards the messages up to a sequence number. */
+  expire(sequence: number): void {
+    for (const loaded of this.bySequence.keys()) if (loaded <= sequence) this.bySequence.delete(loaded);
+    this.sorted = null;
+  }
+
   private async loadPage(): Promise<void> {
     const { messages, more } = await this.fetchPage(this.loaded ? this.floor : 0);
     for (const message of messages) this.merge(message);

@@ -27,6 +27,7 @@ export interface Space {
   epoch: number;
   sequence: number;
   version: number;
+  expired: number;
   updated: string;
   role: Role;
   joinedVersion: number;
