@@ -5,6 +5,7 @@ package messagingtest
 import (
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -91,6 +92,14 @@ func TestSearch(t *testing.T) {
 
 	second := send(t, shared, japanese)
 	send(t, own, private)
+	const fileContent = "The figures of Grumvald"
+	file := messaging.NewFile("snerdwick_report.txt", int64(len(fileContent)))
+	check(t, shared.Upload(ctx, &file, strings.NewReader(fileContent), nil))
+	must(shared.Send(ctx, messaging.Draft{Text: "attached", Files: []messaging.File{file}}))(t)
+	attached := awaitHits(t, bob, "snerdwick reports", "attached").Hits[0].Message.Files[0]
+	if got := must(io.ReadAll(must(bob.Space(ctx, shared.ID()))(t).OpenFile(ctx, attached)))(t); string(got) != fileContent {
+		t.Errorf("the file has %q", got)
+	}
 	if got := awaitHits(t, bob, "Cancel MEETING", english).Hits[0].Matches; !cmp.Equal(got, []string{"cancelled", "meetings"}) {
 		t.Errorf("matches: %q", got)
 	}
@@ -128,8 +137,8 @@ func TestSearch(t *testing.T) {
 
 	// The words are invented, because the binary contains a dictionary of passwords.
 	awaitHits(t, alice, "vantrisk")
-	secrets := map[string][]byte{}
-	for _, text := range []string{title, "Quillwort", "zorblat", "quenvik", "drelmot", "vantrisk", "見積書", "ファイルサーバ"} {
+	secrets := map[string][]byte{"file key": file.Key[:]}
+	for _, text := range []string{title, "Quillwort", "zorblat", "quenvik", "drelmot", "vantrisk", "snerdwick", "Grumvald", "見積書", "ファイルサーバ"} {
 		secrets[text] = []byte(text)
 	}
 	for _, space := range []*messaging.Space{shared, own} {
