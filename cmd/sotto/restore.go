@@ -47,6 +47,7 @@ type restoreCommand struct {
 	location
 	restoreFlags
 	restoreSealFlag
+	FilesOnly bool `help:"Restore only the files of messages that the file storage lacks. The appliance may be running."`
 }
 
 // Run restores or verifies the appliance and its services, or the core alone from one file.
@@ -56,9 +57,14 @@ func (c restoreCommand) Run(env environment) error {
 		return err
 	}
 	restore := c.config(c.SealKey)
+	restore.Credentials = cmp.Or(restore.Credentials, cfg.Backup.CredentialsFile)
+	if c.FilesOnly {
+		ctx, stop := run.UntilSignal(context.Background())
+		defer stop()
+		return backups.RestoreBlobs(ctx, restore, backups.Core(cfg, dir), env.out)
+	}
 	if !restore.FromDestination() {
 		return runRestore(env, restore, backups.Core(cfg, dir))
 	}
-	restore.Credentials = cmp.Or(restore.Credentials, cfg.Backup.CredentialsFile)
 	return runRestore(env, restore, appliance.ListBackupTargets(cfg, dir)...)
 }

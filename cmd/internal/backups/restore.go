@@ -69,7 +69,10 @@ func Restore(ctx context.Context, c RestoreConfig, targets []Target, out io.Writ
 			return err
 		}
 	}
-	return nil
+	if c.Verify {
+		return nil
+	}
+	return RestoreBlobs(ctx, c, targets[0], out)
 }
 
 // planJobs finds the backup of each target.

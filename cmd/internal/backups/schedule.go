@@ -82,6 +82,9 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
 			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
 		}
+		if err := scheduleBlobs(&cfg, target, credentials, log); err != nil {
+return err
+}
 		keeper, err := regular.Open(cfg)
 		if err != nil {
 			return err

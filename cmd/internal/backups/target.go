@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/control/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/messaging/blobs"
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
@@ -26,6 +27,8 @@ type Target struct {
 	Optional bool
 
 	ownUser bool // Dir belongs to a service, which may run as its own user
+	// openBlobs returns the store of the files in messages. It is nil for a target without one.
+	openBlobs func() (blobs.Store, error)
 }
 
 // installationFile is in every backup, so that a restored installation can prune the backups of its
@@ -36,6 +39,7 @@ var installationFile = filepath.Join(datadir.BackupState(""), regular.Installati
 func Core(cfg config.Config, dir string) Target {
 	return Target{
 		Name: "core", Dir: dir, Store: datadir.CoreStore(dir, cfg),
+openBlobs: func() (blobs.Store, error) { return datadir.OpenBlobs(dir, cfg.Messaging.MessagingFiles) },
 		Files: []string{
 			"seed", "owner-token", "webhook-secret", "admin", "tls", installationFile,
 			// Not the join tokens: a restore would make used ones valid again.

@@ -52,7 +52,7 @@ func Write(ctx context.Context, c WriteConfig, target Target, out io.Writer) err
 		return fmt.Errorf("backup: %w", err)
 	}
 	fmt.Fprintf(out, "%s: %s\n", c.Output, summarize(m))
-	return nil
+	return writeBlobs(ctx, target, c.Output, out)
 }
 
 func summarize(m backup.Manifest) string {

@@ -70,6 +70,9 @@ type Config struct {
 	Full   time.Duration // between two full ones
 	Keep   time.Duration
 	Log    *slog.Logger
+	// Supplement, if set, runs after each backup and copies data that is kept outside the archive. Its
+	// error is reported and retried like a failed backup. It must bound its own duration.
+	Supplement func(context.Context) error
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -158,12 +161,28 @@ func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
 	if err != nil {
 		s.Failures, s.Why = s.Failures+1, err.Error()
 	} else {
+		failures := s.Failures
 		s.Failures, s.Why, s.Made, s.File, s.Bytes = 0, "", now, name.String(), size
 		k.log.Info("backup made", "file", name.String(), "bytes", size)
+		k.runSupplement(ctx, failures)
 		k.lookAfter(ctx, name, retentionTime)
 	}
 	k.tell("saving the backup status", s.write(k.cfg.Dir, k.cfg.Where))
 	return k.next()
+}
+
+// runSupplement continues the count of failures, so that a lasting one backs off.
+func (k *Keeper) runSupplement(ctx context.Context, failures int) {
+	if k.cfg.Supplement == nil {
+		return
+	}
+	err := k.cfg.Supplement(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if k.tell("completing the backup", err); err != nil {
+		k.status.Failures, k.status.Why = failures+1, err.Error()
+	}
 }
 
 // next says when the next backup is due.

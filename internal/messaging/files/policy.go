@@ -60,7 +60,7 @@ func validateRule(r *Rule) error {
 	return nil
 }
 
-var groupSyntax = regexp.MustCompile(`^g_[a-z2-7]+$`)
+var groupSyntax = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
 
 // Requester is the sender of a request, as a policy sees it.
 type Requester struct {

@@ -1,0 +1,43 @@
+package backups
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/backup/place"
+	"github.com/sotto-edge/sotto/internal/messaging/blobs"
+)
+
+func TestBlobCopyOutlivesTheBackupsThatNeedIt(t *testing.T) {
+	m := blobMirror{place: place.Folder{In: t.TempDir(), Name: mirrorName}}
+	deleted, restored := string(blobs.NewName(strings.Repeat("a", 32))), string(blobs.NewName(strings.Repeat("b", 32)))
+	for _, name := range []string{deleted, restored, "notes.txt"} {
+		if err := m.put(t.Context(), name, []byte("data")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	day := func(n int) time.Time { return time.Unix(0, 0).AddDate(0, 0, n) }
+	for _, step := range []struct {
+		oldest, newest int
+		inUse          string
+		want           []string
+	}{
+		{1, 10, "", []string{deleted, restored}},
+		{10, 30, restored, []string{deleted, restored}},
+		{11, 31, "", []string{restored}},
+		{31, 50, "", []string{restored}},
+		{32, 51, "", nil},
+	} {
+		unused, err := m.listCopies(t.Context())
+		if delete(unused, step.inUse); err == nil {
+			err = m.prune(t.Context(), unused, day(step.oldest), day(step.newest))
+		}
+		left, _ := m.listCopies(t.Context())
+		if got := slices.Sorted(maps.Keys(left)); err != nil || !slices.Equal(got, append(step.want, deletionsName, "notes.txt")) {
+			t.Fatalf("backups of days %d to %d: got %v, %v", step.oldest, step.newest, got, err)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+// Package s3test runs SeaweedFS as an S3 service on loopback. Call [Start].
+package s3test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+const (
+	bucket, keyID, keySecret = "sotto", "test-id", "test-secret"
+	// Credentials are the ID:SECRET of the only access key.
+	Credentials = keyID + ":" + keySecret
+)
+
+// Service is a running S3 service with one bucket.
+type Service struct {
+	URL    string // of the bucket
+	client *minio.Client
+}
+
+// Start runs the service until the end of the test, or skips the test if SeaweedFS is not installed.
+func Start(t *testing.T) *Service {
+	t.Helper()
+	weed, dir := findProgram(t), t.TempDir()
+	identities := fmt.Sprintf(`{"identities":[{"name":"test","credentials":[{"accessKey":%q,"secretKey":%q}],"actions":["Admin","Read","Write","List"]}]}`, keyID, keySecret)
+	if err := os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ports := findPorts(t, 8)
+	args := []string{
+		"server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100",
+		"-s3", "-s3.config=" + filepath.Join(dir, "s3.json"), "-s3.port.iceberg=0",
+	}
+	for i, server := range []string{"s3", "master", "volume", "filer"} {
+		args = append(args, fmt.Sprintf("-%s.port=%d", server, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%d", server, ports[2*i+1]))
+	}
+	var log strings.Builder
+	process := exec.Command(weed, args...)
+	process.Dir, process.Stdout, process.Stderr = dir, &log, &log
+	if err := process.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = process.Process.Kill() // it may have ended already
+		_ = process.Wait()
+		if t.Failed() {
+			t.Log(log.String()[max(0, log.Len()-2000):])
+		}
+	})
+	host := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4(keyID, keySecret, ""), MaxRetries: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	for {
+		if err = client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}); err == nil {
+			return &Service{"http://" + host + "/" + bucket, client}
+		}
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+			t.Fatalf("SeaweedFS has not started: %v", err)
+		}
+	}
+}
+
+// findProgram looks in the .tools directory of the repository.
+func findProgram(t *testing.T) string {
+	for dir, _ := os.Getwd(); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if path, err := exec.LookPath(filepath.Join(dir, ".tools/seaweedfs/bin/weed")); err == nil {
+			return path
+		}
+	}
+	t.Skip("SeaweedFS is not installed; run scripts/deps.sh messaging")
+	return ""
+}
+
+func findPorts(t *testing.T, count int) (ports []int) {
+	for range count {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer listener.Close()
+		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
+	}
+	return ports
+}
+
+// List returns the keys of the objects with a prefix.
+func (s *Service) List(t *testing.T, prefix string) (keys []string) {
+	t.Helper()
+	for object := range s.client.ListObjectsIter(t.Context(), bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+		if object.Err != nil {
+			t.Fatal(object.Err)
+		}
+		keys = append(keys, object.Key)
+	}
+	return keys
+}
+
+// Remove removes an object.
+func (s *Service) Remove(t *testing.T, key string) {
+	t.Helper()
+	if err := s.client.RemoveObject(t.Context(), bucket, key, minio.RemoveObjectOptions{}); err != nil {
+		t.Fatal(err)
+	}
+}
