@@ -148,7 +148,6 @@ type appliance struct {
 	admin     *httpserver.Server
 	children  []*run.Child
 	messaging *messaging      // nil without messaging
-	content   *contentHost    // nil without messaging
 	role      enrollment.Role // for the child services
 	stopping  atomic.Bool
 }
@@ -238,7 +237,7 @@ func (a *appliance) start(ctx context.Context) error {
 		a.meetings.identity.child = findChild(a.children, "identity")
 		a.group.Go("identity", a.meetings.identity.follower.Run)
 	}
-	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector || a.content != nil) {
+	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector || a.messaging != nil) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))
 	}
 	if err := attachSIPGateway(a); err != nil {
@@ -287,7 +286,7 @@ func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics, 
 		Ready:      a.ready,
 		Faults:     func() ([]string, bool) { return describeFaults(faults) },
 		Services: func() []string {
-			return slices.Concat(describeChildren(a.children), a.content.describe(), a.meetings.describeDatabase())
+			return slices.Concat(describeChildren(a.children), describeContent(a.messaging), a.meetings.describeDatabase())
 		},
 		Metrics:     metrics.Handler(),
 		Conferences: a.meetings,

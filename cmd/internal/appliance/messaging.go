@@ -21,10 +21,11 @@ import (
 
 // messaging holds the components that serve spaces.
 type messaging struct {
-	hub    *hub.Hub
-	server *api.Server
-	files  *files.Service
-	policy *messagingPolicy
+	hub     *hub.Hub
+	server  *api.Server
+	files   *files.Service
+	policy  *messagingPolicy
+	content *contentHost
 }
 
 func servesMessaging(cfg config.Config) bool {
@@ -39,7 +40,7 @@ func openMessaging(a *appliance) (err error) {
 	m := &messaging{hub: hub.New()}
 	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub}}
 	a.messaging, m.policy = m, newMessagingPolicy(a, &service)
-	if a.content, err = openContentHost(a, &service); err != nil {
+	if m.content, err = openContentHost(a, &service); err != nil {
 		return err
 	}
 	if m.files, err = openFiles(a, &service, m.policy); err != nil {
@@ -50,7 +51,7 @@ func openMessaging(a *appliance) (err error) {
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
 		Authenticator: groupRecorder{newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups},
 	})
-	a.content.hub.Register(m.server)
+	m.content.hub.Register(m.server)
 	m.policy.start(a, operations, m.server)
 	m.files.Register(m.server)
 	mux := http.NewServeMux()

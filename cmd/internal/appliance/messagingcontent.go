@@ -115,12 +115,12 @@ func (h *contentHost) checkEnabled() bool {
 	return true
 }
 
-// describe returns the status line of the child, if there is one. h may be nil.
-func (h *contentHost) describe() []string {
-	if h == nil || !h.checkEnabled() {
+// describeContent returns the status line of the content child, if there is one. m may be nil.
+func describeContent(m *messaging) []string {
+	if m == nil || !m.content.checkEnabled() {
 		return nil
 	}
-	if child := h.child.Load(); child != nil {
+	if child := m.content.child.Load(); child != nil {
 		return describeChildren([]*run.Child{child})
 	}
 	return []string{"content: not ready: not started"}
