@@ -10839,6 +10839,7 @@ var j_ = class {
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
 	floor = Infinity;
+	expired = 0;
 	sorted = null;
 	loading = null;
 	constructor(e, t) {
@@ -10862,11 +10863,13 @@ var j_ = class {
 		return this.bySequence.get(e);
 	}
 	merge(e) {
-		(this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
+		e.sequence <= this.expired && !e.deleted || (this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
 	}
 	expire(e) {
-		for (let t of this.bySequence.keys()) t <= e && this.bySequence.delete(t);
-		this.sorted = null;
+		this.expired = Math.max(this.expired, e);
+		let t = [...this.bySequence.values()].filter((t) => t.sequence <= e);
+		for (let { sequence: e } of t) this.bySequence.delete(e);
+		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	async loadPage() {
 		let { messages: e, more: t } = await this.fetchPage(this.loaded ? this.floor : 0);
@@ -10982,12 +10985,12 @@ var j_ = class {
 	async update(e) {
 		let t = this.state;
 		if (e.epoch < t.epoch) return;
-		if (this.state = {
+		this.state = {
 			...e,
 			sequence: Math.max(e.sequence, t.sequence),
 			read: Math.max(e.read, t.read),
 			mentioned: Math.max(e.mentioned, t.mentioned)
-		}, e.epoch !== t.epoch && this.writer.forgetKey(), e.expired > t.expired) for (let t of this.timelines.values()) t.expire(e.expired);
+		}, e.epoch !== t.epoch && this.writer.forgetKey(), e.expired > t.expired && this.discardExpired(e.expired);
 		let { title: n } = e;
 		if (!n) this.title = {
 			data: "",
@@ -11026,6 +11029,10 @@ var j_ = class {
 			...this.state,
 			read: t
 		}), this.services.changed();
+	}
+	discardExpired(e) {
+		let t = [...this.timelines.values()].flatMap((t) => t.expire(e));
+		for (let { sequence: e } of t) this.fetchMessage(e).catch(() => void 0);
 	}
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];

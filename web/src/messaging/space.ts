@@ -165,7 +165,7 @@ export class Space {
       ...state, sequence: Math.max(state.sequence, before.sequence), read: Math.max(state.read, before.read), mentioned: Math.max(state.mentioned, before.mentioned),
     };
     if (state.epoch !== before.epoch) this.writer.forgetKey();
-    if (state.expired > before.expired) for (const timeline of this.timelines.values()) timeline.expire(state.expired);
+    if (state.expired > before.expired) this.discardExpired(state.expired);
     const { title } = state;
     if (!title) this.title = { data: '', text: '' };
     else if (title.content.data !== this.title.data) {
@@ -194,6 +194,12 @@ export class Space {
     this.members.noteRead(account, sequence);
     if (account === this.services.backend.account && sequence > this.state.read) this.state = { ...this.state, read: sequence };
     this.services.changed();
+  }
+
+  /** The first message of a thread with later replies still exists, as a deleted message. */
+  private discardExpired(through: number): void {
+    const roots = [...this.timelines.values()].flatMap((timeline) => timeline.expire(through));
+    for (const { sequence } of roots) this.fetchMessage(sequence).catch(() => undefined); // not found if the whole thread has expired
   }
 
   private async absorbOne(stored: wire.Message): Promise<Message> {

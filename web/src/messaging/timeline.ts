@@ -17,6 +17,7 @@ export class Timeline {
   private readonly bySequence = new Map<number, Message>();
   /** All messages from this sequence number on are loaded. */
   private floor = Infinity;
+  private expired = 0;
   private sorted: readonly Message[] | null = null;
   private loading: Promise<void> | null = null;
 
@@ -56,15 +57,19 @@ export class Timeline {
 
   /** @internal Keeps the state with the highest version. */
   merge(message: Message): void {
+    if (message.sequence <= this.expired && !message.deleted) return; // from a response that the expiry overtook
     if ((this.bySequence.get(message.sequence)?.version ?? 0) >= message.version) return;
     this.bySequence.set(message.sequence, message);
     this.sorted = null;
   }
 
-  /** @internal Discards the messages up to a sequence number. */
-  expire(sequence: number): void {
-    for (const loaded of this.bySequence.keys()) if (loaded <= sequence) this.bySequence.delete(loaded);
+  /** @internal Discards the messages up to a sequence number, and returns those that had replies. */
+  expire(through: number): Message[] {
+    this.expired = Math.max(this.expired, through);
+    const discarded = [...this.bySequence.values()].filter((m) => m.sequence <= through);
+    for (const { sequence } of discarded) this.bySequence.delete(sequence);
     this.sorted = null;
+    return discarded.filter((m) => m.replies > 0);
   }
 
   private async loadPage(): Promise<void> {
