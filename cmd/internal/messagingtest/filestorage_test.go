@@ -28,7 +28,7 @@ func openSpace(t *testing.T, lab *messaginglab.Lab) *messaging.Space {
 	return must(must(lab.SignUp(bounded(t), "Alice"))(t).OpenDirect(bounded(t), lab.Admin.Account()))(t)
 }
 
-func expectOutput(t *testing.T, lab *messaginglab.Lab, want string, args ...string) {
+func expectCommandOutput(t *testing.T, lab *messaginglab.Lab, want string, args ...string) {
 	t.Helper()
 	if out := must(lab.Run(bounded(t), append(args, "--config", lab.ConfigFile)...))(t); !strings.Contains(out, want) {
 		t.Errorf("sotto %s: want %q in:\n%s", args[0], want, out)
@@ -47,19 +47,19 @@ func TestFilesInManualBackups(t *testing.T) {
 	space, content := openSpace(t, lab), randomBytes(wire.ChunkBytes+1)
 	key, _ := writeBackupKey(t)
 	first := sendFiles(t, space, uploadFile(t, space, "first", content)).Files[0]
-	expectOutput(t, lab, "2 blobs of the files of messages, 2 of them new", "backup", "--key-file", key, "--output", filepath.Join(dir, "1.age"))
+	expectCommandOutput(t, lab, "2 blobs of the files of messages, 2 of them new", "backup", "--key-file", key, "--output", filepath.Join(dir, "1.age"))
 	second := sendFiles(t, space, uploadFile(t, space, "second", content[:7])).Files[0]
-	expectOutput(t, lab, "3 blobs of the files of messages, 1 of them new", "backup", "--key-file", key, "--output", filepath.Join(dir, "2.age"))
+	expectCommandOutput(t, lab, "3 blobs of the files of messages, 1 of them new", "backup", "--key-file", key, "--output", filepath.Join(dir, "2.age"))
 
 	lab.Stop()
 	mirror, restore := filepath.Join(dir, "message-files"), []string{"restore", "--key-file", key, "--from", filepath.Join(dir, "2.age")}
 	check(t, errors.Join(os.RemoveAll(filepath.Join(lab.DataDir, "files")), os.Rename(mirror, mirror+".away")))
-	expectOutput(t, lab, "warning: 3 blobs are not in", append(restore, "--force")...)
+	expectCommandOutput(t, lab, "warning: 3 blobs are not in", append(restore, "--force")...)
 	check(t, lab.Restart(bounded(t)))
 	_, err := downloadFile(t, space, first)
 	expectCode(t, err, wire.CodeNotFound)
 	check(t, os.Rename(mirror+".away", mirror))
-	expectOutput(t, lab, "restored 3 blobs", append(restore, "--files-only")...)
+	expectCommandOutput(t, lab, "restored 3 blobs", append(restore, "--files-only")...)
 	expectFile(t, space, first, content)
 	expectFile(t, space, second, content[:7])
 }
@@ -101,7 +101,7 @@ func TestFilesInABucket(t *testing.T) {
 	_, err := downloadFile(t, space, file)
 	expectCode(t, err, wire.CodeNotFound)
 	lab.Stop()
-	expectOutput(t, lab, "restored 1 blobs, 2 were in place", "restore", "--key-file", key, "--from", s3.URL+"/backups", "--force")
+	expectCommandOutput(t, lab, "restored 1 blobs, 2 were in place", "restore", "--key-file", key, "--from", s3.URL+"/backups", "--force")
 	check(t, lab.Restart(bounded(t)))
 	expectFile(t, space, file, content)
 
