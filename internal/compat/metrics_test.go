@@ -78,7 +78,8 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	}
 	receiver := httptest.NewServer(http.NotFoundHandler())
 	defer receiver.Close()
-	s := startServer(t, binary, tempDir(t), turnConfig("batch", "127.0.0.1")+fmt.Sprintf(
+	const sip = `sip = {enabled = true, listen = "127.0.0.1:0", tls_listen = "", first_port = 0, last_port = 0}` + "\n"
+	s := startServer(t, binary, tempDir(t), sip+turnConfig("batch", "127.0.0.1")+fmt.Sprintf(
 		"media.shards = 2\nwebhooks.urls = [%q]\nbackup.keys = [%q]\nbackup.to = [%q]\n",
 		receiver.URL, key.Recipient(), tempDir(t)), nil)
 	defer s.stop()
@@ -182,7 +183,9 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_sfu_data_", "Data channels", ""},
 	{"serve sotto_ice_tcp_", "ICE-TCP", "Present if `media.tcp` is set."},
 	{"serve sotto_turn_", "TURN", "Present if `turn.enabled` is set. The `batch`, `kernel` and `guard` metrics are present only while that component runs."},
-	{"serve sotto_webhooks_", "Webhooks", "Present if `webhooks.urls` is set."},
+	{"serve sotto_webhooks_", "Webhooks", "Present if a receiver is configured."},
+	{"serve sotto_sip_", "SIP", "Those of the gateway are present if `sip.enabled` is set. A separate gateway serves them at `sip.metrics_listen`."},
+	{"serve sotto_messaging_", "Messaging", "Present if messaging is on."},
 	{"serve sotto_cluster_", "Cluster", "Present on the members of a [cluster](../cluster.md)."},
 	{"serve sotto_cascade_", "Meetings on several nodes", "Present on the members of a cluster."},
 	{"kms ", "Key service", "The KMS process serves these at `/metrics` on its operator socket, `ops.sock`."},

@@ -26,9 +26,15 @@ func TestRoutes(t *testing.T) {
 	listeners := map[string]endpoint{"public": s.public, "admin": s.admin, "kms": s.kms, "identity": s.identity}
 
 	routes, schemas := readOpenAPI(t, "admin", s.admin.get(t, "/admin/v1/openapi.json"))
-	identityRoutes, identitySchemas := readOpenAPI(t, "identity", s.identity.get(t, "/v1/openapi.json"))
-	routes = append(routes, identityRoutes...)
-	checkList(t, "schemas.txt", append(schemas, identitySchemas...), nil)
+	for _, api := range []struct{ name, document string }{
+		{"identity", s.identity.get(t, "/v1/openapi.json")},
+		{"messaging", s.public.get(t, "/api/v1/messaging/openapi.json")},
+		{"sip", readFile(t, "../../docs/sip-openapi.json")}, // its own test compares it with the gateway's
+	} {
+		moreRoutes, moreSchemas := readOpenAPI(t, api.name, api.document)
+		routes, schemas = append(routes, moreRoutes...), append(schemas, moreSchemas...)
+	}
+	checkList(t, "schemas.txt", schemas, nil)
 
 	for _, literal := range routeLiterals(t) {
 		m := routeLiteral.FindStringSubmatch(literal)
@@ -40,7 +46,8 @@ func TestRoutes(t *testing.T) {
 	}
 	checkList(t, "routes.txt", routes, func(entry string) bool {
 		f := strings.Fields(entry)
-		return slices.Contains(probeMethods(t, listeners[f[0]], f[2], f[1]), f[2])
+		e, probed := listeners[f[0]]
+		return probed && slices.Contains(probeMethods(t, e, f[2], f[1]), f[2])
 	})
 }
 
