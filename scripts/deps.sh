@@ -51,6 +51,10 @@ if [ "${1:-}" = operations ]; then
     echo "deps: SeaweedFS needs micromamba and conda-forge; its tests are skipped" >&2
 fi
 
+if [ "${1:-}" = messaging ]; then
+  apt_packages+=(sqlite3) # backdates messages
+fi
+
 if [ "${1:-}" = sip ]; then
   apt_packages+=(kamailio kamailio-tls-modules linphone-cli sip-tester) # a carrier, a second softphone, sipp
 fi

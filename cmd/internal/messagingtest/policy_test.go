@@ -73,7 +73,7 @@ func TestContactRulesExportAndErasure(t *testing.T) {
 			return tryRequest(t, lab, alice, "POST", "/spaces", in)
 		}
 		expectOutput(t, create(), "403", "does not allow external communication with partner.example")
-		expectOutput(t, runCtl(t, lab, "messaging", "settings", "set", "contacts", "external=Partner.example,b.example"), `["partner.example","b.example"]`)
+		expectOutput(t, runCtl(t, lab, "messaging", "-organization", wire.DomainOf(alice.Account()), "settings", "set", "contacts", "external=Partner.example,b.example"), `["partner.example","b.example"]`)
 		expectOutput(t, create(), "partner.example does not allow")
 	})
 
@@ -87,7 +87,7 @@ func TestContactRulesExportAndErasure(t *testing.T) {
 		_, err = space.Send(bounded(t), messaging.Draft{Text: "across the barrier"})
 		expectCode(t, err, "forbidden")
 
-		exception := []string{"messaging", "rules", "add", "--position", "1", "allow", "account:admin@mail.example", "account:" + bob.Account()}
+		exception := []string{"messaging", "rules", "add", "-position", "1", "allow", "account:admin@mail.example", "account:" + bob.Account()}
 		expectOutput(t, runCtl(t, lab, exception...), "1 allow account:"+alice.Account(), "2 deny group:g_")
 		must(device.OpenDirect(bounded(t), alice.Account()))(t)
 		expectOutput(t, runCtl(t, lab, "messaging", "rules", "delete", "2"), "1 allow")
@@ -98,7 +98,7 @@ func TestContactRulesExportAndErasure(t *testing.T) {
 			t.Error("the erasure needed no confirmation")
 		}
 		w := watch(t, alice, nil)
-		expectOutput(t, runCtl(t, lab, "messaging", "erase", "--yes", "bob@mail.example"), "messages 2 reactions 1")
+		expectOutput(t, runCtl(t, lab, "messaging", "erase", "-yes", "bob@mail.example"), "messages 2 reactions 1")
 		await(t, w, func(e *messaging.MessageEvent) bool { return e.Message.Deleted })
 		if m := must(space.Message(bounded(t), root.Sequence))(t); m.Text != root.Text || len(m.Reactions) != 0 {
 			t.Errorf("Alice's message is %+v", m)
