@@ -10,8 +10,8 @@ import (
 type MessagingFiles struct {
 	FilesBucket            string `toml:"files_bucket" doc:"https://host/bucket/prefix of an S3-compatible store for the encrypted files of messages, with ?region=REGION if the store does not report it. A cluster needs one to accept files. Empty: the directory files in the data directory."`
 	FilesCredentials       string `toml:"files_credentials" secret:"true" doc:"ID:SECRET of an access key that may read, write, list and delete in files_bucket."`
-	FilesAccountQuotaBytes int  `toml:"files_account_quota_bytes" doc:"Total size of the files that one account may have stored. 0: no limit."`
-	FilesTotalQuotaBytes   int  `toml:"files_total_quota_bytes" doc:"Total size of the files of all accounts. 0: no limit."`
+	FilesAccountQuotaBytes int    `toml:"files_account_quota_bytes" doc:"Total size of the files that one account may have stored. 0: no limit."`
+	FilesTotalQuotaBytes   int    `toml:"files_total_quota_bytes" doc:"Total size of the files of all accounts. 0: no limit."`
 }
 
 func defaultMessagingFiles() MessagingFiles {

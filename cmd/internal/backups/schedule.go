@@ -83,8 +83,8 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
 		}
 		if err := scheduleBlobs(&cfg, target, credentials, log); err != nil {
-return err
-}
+			return err
+		}
 		keeper, err := regular.Open(cfg)
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ var installationFile = filepath.Join(datadir.BackupState(""), regular.Installati
 func Core(cfg config.Config, dir string) Target {
 	return Target{
 		Name: "core", Dir: dir, Store: datadir.CoreStore(dir, cfg),
-openBlobs: func() (blobs.Store, error) { return datadir.OpenBlobs(dir, cfg.Messaging.MessagingFiles) },
+		openBlobs: func() (blobs.Store, error) { return datadir.OpenBlobs(dir, cfg.Messaging.MessagingFiles) },
 		Files: []string{
 			"seed", "owner-token", "webhook-secret", "admin", "tls", installationFile,
 			// Not the join tokens: a restore would make used ones valid again.
