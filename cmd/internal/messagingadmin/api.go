@@ -84,7 +84,7 @@ func (a *API) buildHandler() http.Handler {
 	config := huma.DefaultConfig("Sotto messaging admin API", "1")
 	config.Info.Description = "Manages the messaging settings of organizations, through a node's admin API and with its admin token."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
-	config.Transformers = []huma.Transformer{problem.Transformer(schemaHint)}
+	config.Transformers = []huma.Transformer{explainValidationError, problem.Transformer(schemaHint)}
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	config.Security = []map[string][]string{{"token": {}}}
 	config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", nameSchema)
@@ -104,6 +104,14 @@ func (a *API) buildHandler() http.Handler {
 		problem.New(http.StatusNotFound, "no such resource: "+r.Method+" "+r.URL.Path, schemaHint).Write(w)
 	})
 	return mux
+}
+
+// explainValidationError copies the first cause into the detail, which is all that ctl prints.
+func explainValidationError(_ huma.Context, _ string, body any) (any, error) {
+	if model, ok := body.(*huma.ErrorModel); ok && len(model.Errors) > 0 {
+		model.Detail = model.Errors[0].Location + ": " + model.Errors[0].Message
+	}
+	return body, nil
 }
 
 type objectKey struct{}

@@ -91,8 +91,10 @@ func TestRetentionAndLegalHold(t *testing.T) {
 	officer := must(lab.SignUp(bounded(t), "Olivia", "compliance"))(t)
 	check(t, lab.EnableService(bounded(t), "search"))
 	expectOutput(t, runCtl(t, lab, "messaging", "settings"), "retention days 3650")
-	if _, err := lab.Run(bounded(t), "ctl", "--config", lab.ConfigFile, "messaging", "settings", "set", "retention", "days=-1"); err == nil {
-		t.Error("a negative period was accepted")
+	for setting, cause := range map[string]string{"days=-1": "want 1 to 36500", "days=1.5": "days: expected integer"} {
+		if out, err := lab.Run(bounded(t), "ctl", "--config", lab.ConfigFile, "messaging", "settings", "set", "retention", setting); err == nil || !strings.Contains(out, cause) {
+			t.Errorf("%s: %s", setting, out)
+		}
 	}
 	runCtl(t, lab, "messaging", "settings", "set", "retention", "days=30")
 
