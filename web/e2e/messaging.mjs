@@ -101,6 +101,25 @@ export class Device {
     await this.page.keyboard.press('Enter')
   }
 
+  /** Attaches files with the button. Each is a path, or `{ name, mimeType, buffer }`. */
+  async attach(...files) {
+    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.click('attach')])
+    await chooser.setFiles(files)
+  }
+
+  /** Waits until the draft has that many complete uploads, and sends it. */
+  async sendFiles(count, text = '') {
+    await this.page.locator('.msg-tray [data-state=complete]').nth(count - 1).waitFor()
+    await this.send(text)
+  }
+
+  /** Saves a file of a message, and returns its name and content. */
+  async download(name) {
+    const card = await this.see('.msg-row:not(.pending) .msg-file', name)
+    const [download] = await Promise.all([this.page.waitForEvent('download'), this.click('download', card)])
+    return { name: download.suggestedFilename(), content: readFileSync(await download.path()) }
+  }
+
   /** Clicks a button of a message's toolbar, and then items of its menu. */
   async act(text, button, ...items) {
     const row = await this.row(text)

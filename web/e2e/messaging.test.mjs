@@ -1,5 +1,6 @@
 // Messaging through the page, with three browser profiles.
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { after, before, test } from 'node:test'
 import { chromium, Server } from './lab.mjs'
 import { Device } from './messaging.mjs'
@@ -16,8 +17,8 @@ after(async () => {
   await server.stop()
 })
 
-// Rows A9, F6 and C17.
-test('two browsers converse, also offline, and a third device shows the history', { timeout: 240_000 }, async () => {
+// Rows A9, F6, FI3 and C17.
+test('two browsers converse, also offline, share a file, and a third device shows the history', { timeout: 240_000 }, async () => {
   const [alice, bob] = await Promise.all(['Alice Moreau', 'Bob Ito'].map((name) => Device.open(browser, server, name)))
   await alice.claim(server)
   await bob.signUp(await alice.invite(bob.email))
@@ -39,5 +40,12 @@ test('two browsers converse, also offline, and a third device shows the history'
   const phone = await Device.open(browser, server, 'Bob Ito', new URL(bob.page.url()).pathname, { viewport: { width: 390, height: 844 } })
   await phone.signIn()
   await phone.shows(history)
+
+  const file = { name: '議事録 & notes.html', mimeType: 'text/html', buffer: randomBytes((4 << 20) + 1) }
+  await alice.attach(file)
+  await alice.sendFiles(1)
+  const saved = await bob.download(file.name)
+  assert.equal(saved.name, file.name)
+  assert.ok(saved.content.equals(file.buffer))
   assert.deepEqual([alice, bob, phone].flatMap((device) => device.errors), [])
 })

@@ -10458,10 +10458,80 @@ var n_ = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, s_ = "sotto messaging 1", c_ = 128, l_ = 12, u_ = 16;
-function d_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+}, s_ = 2 ** 31, c_ = 4 << 20, l_ = 12, u_ = 255, d_ = (e) => Math.max(1, Math.ceil(e / c_));
+function f_(e) {
+	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
+	return {
+		id: Ue(t),
+		key: btoa(String.fromCharCode(...n)),
+		size: e
+	};
+}
+function p_(e = []) {
+	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
+}
+function m_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > u_ ? [
+		...t.slice(0, 234),
+		"…",
+		...t.slice(-20)
+	] : t;
+	return n.every((e) => e === ".") ? "file" : n.join("");
+}
+var h_ = (e) => typeof e == "object" && e ? e : {}, g_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function __(e) {
+	let { id: t, key: n, size: r } = h_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && g_(r, 0, s_) ? {
+		id: t,
+		key: n,
+		size: r
+	} : null;
+}
+function v_(e) {
+	let [t, { width: n, height: r }] = [__(e), h_(e)];
+	return t && t.size <= 524288 && g_(n, 1, 1024) && g_(r, 1, 1024) ? {
+		...t,
+		width: n,
+		height: r
+	} : null;
+}
+function y_(e) {
+	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
+		let { name: t, type: n, preview: r } = h_(e), [i, a] = [__(e), v_(r)];
+		return !i || typeof t != "string" ? [] : [{
+			...i,
+			name: m_(t),
+			...typeof n == "string" && n ? { type: n } : {},
+			...a ? { preview: a } : {}
+		}];
+	});
+}
+function b_({ id: e, size: t }, n) {
+	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
+}
+var x_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function S_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(l_));
+	return y(r, new Uint8Array(await crypto.subtle.encrypt({
+		name: "AES-GCM",
+		iv: r,
+		additionalData: b_(e, t)
+	}, await x_(e, "encrypt"), n)));
+}
+async function C_(e, t, n) {
+	let r = {
+		name: "AES-GCM",
+		iv: n.subarray(0, l_),
+		additionalData: b_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await x_(e, "decrypt"), n.subarray(l_)).catch(() => null);
+	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
+	return new Uint8Array(a);
+}
+// src/messaging/envelope.ts
+var w_ = "sotto messaging 1", T_ = 128, E_ = 12, D_ = 16;
+function O_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		s_,
+		w_,
 		e,
 		t,
 		n,
@@ -10469,66 +10539,70 @@ function d_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function f_(e) {
+function k_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${s_} content`)
+		info: v(`${w_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function p_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / c_) * c_).fill(32);
+function A_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / T_) * T_).fill(32);
 	return n.set(t), n;
 }
-function m_(e) {
-	return l_ + p_(e).length + u_;
+function j_(e) {
+	return E_ + A_(e).length + D_;
 }
-async function h_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(l_)), i = await crypto.subtle.encrypt({
+async function M_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(E_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: d_(t)
-	}, e, p_(n));
+		additionalData: O_(t)
+	}, e, A_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-async function g_(e, t, n) {
+async function N_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, l_),
-			additionalData: d_(t)
-		}, a = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(i, e, r.subarray(l_))));
+			iv: r.subarray(0, E_),
+			additionalData: O_(t)
+		}, a = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(i, e, r.subarray(E_))));
 		return typeof a == "object" && !Array.isArray(a) ? a : null;
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var __ = 32, v_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function y_(e) {
+var P_ = 32, F_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function I_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
-	return !e || typeof t != "string" ? null : {
+	if (!e || typeof t != "string") return null;
+	let i = y_(e.files);
+	return {
 		text: t,
-		mentions: v_(n),
+		mentions: F_(n),
+		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function b_(e) {
-	if (m_(e) > 65536) throw new i("too_large", `a message has at most ${Bg} bytes of ciphertext`);
+function L_(e) {
+	if (j_(e) > 65536) throw new i("too_large", `a message has at most ${Bg} bytes of ciphertext`);
+	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function x_(e) {
+function R_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function S_(e, t, n) {
+async function z_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10538,14 +10612,14 @@ async function S_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: v_((await e.open({
-			...x_(n),
+		emoji: F_((await e.open({
+			...R_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= __ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = y_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= P_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = I_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10564,12 +10638,12 @@ async function S_(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var C_ = /* @__PURE__ */ new Set([
+var B_ = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), w_ = class {
+]), V_ = class {
 	store;
 	submit;
 	changed;
@@ -10615,7 +10689,7 @@ var C_ = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if ($g(e) || C_.has(n)) throw e;
+				if ($g(e) || B_.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10633,7 +10707,7 @@ var C_ = /* @__PURE__ */ new Set([
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
 		}, e_(t.failures++));
 	}
-}, T_ = "/events", E_ = 2e4, D_ = 3e4, O_ = class {
+}, H_ = "/events", U_ = 2e4, W_ = 3e4, G_ = class {
 	url;
 	transport;
 	listener;
@@ -10644,7 +10718,7 @@ var C_ = /* @__PURE__ */ new Set([
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + zg + T_, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + zg + H_, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -10652,7 +10726,7 @@ var C_ = /* @__PURE__ */ new Set([
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(E_, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(U_, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -10673,8 +10747,8 @@ var C_ = /* @__PURE__ */ new Set([
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(E_, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", T_, e).catch(() => null);
+		this.schedule(U_, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", H_, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -10690,17 +10764,267 @@ var C_ = /* @__PURE__ */ new Set([
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(D_, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(W_, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, k_ = 1e4;
-function A_({ authId: e }, t) {
+}, K_ = 6e5;
+async function q_({ signal: e, waiting: t }, n) {
+	for (let r = 0; !e.aborted; r++) try {
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(K_)]));
+		return t?.(!1), r;
+	} catch (n) {
+		if (e.aborted) break;
+		if (!$g(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, e_(r)));
+	}
+	throw new i("cancelled");
+}
+var J_ = class {
+	transport;
+	path;
+	constructor(e, t) {
+		this.transport = e, this.path = `/spaces/${t}/files`;
+	}
+	async store(e, t, n, r) {
+		let a = `${this.path}/${e.id}`, { received: o } = await q_(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		for (let s = o;; s++) {
+			if (r?.(Math.min(e.size, s * c_)), s >= d_(e.size)) return;
+			let o = await t.slice(s * c_, (s + 1) * c_).arrayBuffer().catch((e) => {
+				throw new i("file_unreadable", String(e));
+			}), c = await S_(e, s, o);
+			await q_(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+				body: c,
+				signal: e,
+				headers: { "content-type": "application/octet-stream" }
+			}));
+		}
+	}
+	async fetch(e, t, n) {
+		let r = await q_(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+			throw new i("network", String(e));
+		}));
+		return C_(e, t, new Uint8Array(r));
+	}
+	async discard(e) {
+		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
+	}
+}, Y_ = "image/jpeg", X_ = 640, Z_ = .8, Q_ = 50 << 20;
+async function $_(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Q_) return null;
+	let t;
+	try {
+		t = await createImageBitmap(e);
+		let n = Math.min(1, X_ / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
+			width: r,
+			height: i,
+			image: await a.convertToBlob({
+				type: Y_,
+				quality: Z_
+			})
+		};
+	} catch {
+		return null;
+	} finally {
+		t?.close();
+	}
+}
+function ev(e) {
+	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
+	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
+	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
+		let e = t.getUint16(n);
+		if (e >= 65472 && e <= 65474) return {
+			width: t.getUint16(n + 7),
+			height: t.getUint16(n + 5)
+		};
+		if (!(e >= 65504 && e <= 65519 || [
+			65476,
+			65499,
+			65501,
+			65534
+		].includes(e)) || t.getUint16(n + 2) < 2) return null;
+	}
+	return null;
+}
+// src/messaging/upload.ts
+var tv = class {
+	name;
+	size;
+	host;
+	source;
+	abort = new AbortController();
+	status = {
+		state: "uploading",
+		stored: 0,
+		error: ""
+	};
+	file = null;
+	preview = null;
+	result;
+	constructor(e, t) {
+		this.host = e, this.source = t, this.name = m_(t.name), this.size = t.size, this.result = this.start();
+	}
+	get state() {
+		return this.status.state;
+	}
+	get stored() {
+		return this.status.stored;
+	}
+	get error() {
+		return this.status.error;
+	}
+	finish() {
+		return this.state === "failed" && (this.result = this.start()), this.result;
+	}
+	async cancel() {
+		this.report({ state: "cancelled" }), this.abort.abort(), await this.result.catch(() => {}), this.file && this.host.log.remove(this.file);
+		for (let e of [this.file, this.preview]) e && await this.host.chunks.discard(e);
+	}
+	report(e) {
+		this.state !== "cancelled" && (this.status = {
+			...this.status,
+			...e
+		}, this.host.changed());
+	}
+	start() {
+		this.report({
+			state: "uploading",
+			error: ""
+		});
+		let e = this.run({
+			signal: this.abort.signal,
+			waiting: (e) => this.report({ state: e ? "waiting" : "uploading" })
+		});
+		return e.then(() => this.report({ state: "complete" }), (e) => this.report({
+			state: "failed",
+			error: a(e).code
+		})), e;
+	}
+	async run(e) {
+		let { name: t, source: { type: n } } = this;
+		if (this.size > s_) throw new i("file_too_large", `a file has at most ${s_} bytes`);
+		let r = await this.storeFile(e), a = await $_(this.source);
+		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
+			...f_(a.image.size),
+			width: a.width,
+			height: a.height
+		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
+			...r,
+			name: t,
+			...n ? { type: n } : {},
+			...this.preview ? { preview: this.preview } : {}
+		};
+	}
+	async storeFile(e) {
+		let { source: t, host: { chunks: n, log: r } } = this, i = (r) => n.store(r, t, e, (e) => this.report({ stored: e })).then(() => r);
+		if (this.file ??= await r.take(t), this.file) try {
+			return await i(this.file);
+		} catch (e) {
+			if (!Qg(e, "upload_missing")) throw e;
+			r.remove(this.file);
+		}
+		return this.file = f_(this.size), await r.add(this.file, t), i(this.file);
+	}
+}, nv = "sotto.upload ", rv = 1728e5, iv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+	e,
+	t,
+	n
+]), av = class {
+	backend;
+	writer;
+	resource;
+	active = /* @__PURE__ */ new Set();
+	constructor(e, t, n) {
+		this.backend = e, this.writer = t, this.resource = n;
+	}
+	async take(e) {
+		let { resource: t, backend: { keyring: n, account: r } } = this;
+		try {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(nv))) {
+				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
+				if (!(Date.now() - a.created < rv)) localStorage.removeItem(i);
+				else if (a.resource === t) {
+					let i = await n.open({
+						purpose: "upload",
+						resource: t,
+						sender: r
+					}, a.sealed), o = i?.source === iv(e) ? __(i) : null;
+					if (!o || this.active.has(o.id)) continue;
+					return this.active.add(o.id), o;
+				}
+			}
+		} catch {}
+		return null;
+	}
+	async add(e, t) {
+		if (!(e.size <= 4194304)) {
+			this.active.add(e.id);
+			try {
+				let n = await this.writer.prepare({ purpose: "upload" }, {
+					...e,
+					source: iv(t)
+				}, async (e) => e)();
+				this.active.has(e.id) && localStorage.setItem(nv + e.id, JSON.stringify({
+					created: Date.now(),
+					resource: this.resource,
+					sealed: n
+				}));
+			} catch {}
+		}
+	}
+	remove({ id: e }) {
+		this.active.delete(e);
+		try {
+			localStorage.removeItem(nv + e);
+		} catch {}
+	}
+}, ov = 50, sv = 3e5, cv = class {
+	host;
+	previews = /* @__PURE__ */ new Map();
+	constructor({ backend: e, transport: t, changed: n }, r, i) {
+		this.host = {
+			changed: n,
+			chunks: new J_(t, r.id),
+			log: new av(e, i, Ug(r)),
+			cachePreview: (e, t) => this.cachePreview(e, t)
+		};
+	}
+	upload(e) {
+		return new tv(this.host, e);
+	}
+	open(e) {
+		let t = new AbortController(), n = 0;
+		return new ReadableStream({
+			pull: async (r) => {
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === d_(e.size) && r.close();
+			},
+			cancel: () => t.abort()
+		}, { highWaterMark: 0 });
+	}
+	async fetchPreview(e) {
+		let t = this.previews.get(e.id);
+		if (t) return t;
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(sv) }), r = ev(n);
+		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
+		let a = new Blob([n], { type: Y_ });
+		return this.cachePreview(e.id, a), a;
+	}
+	noteQueued(e = []) {
+		for (let t of e) this.host.log.remove(t);
+	}
+	cachePreview(e, t) {
+		let [n] = this.previews.set(e, t).keys();
+		n && this.previews.size > ov && this.previews.delete(n);
+	}
+}, lv = 1e4;
+function uv({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var j_ = class {
+var dv = class {
 	services;
 	space;
 	current = null;
@@ -10729,16 +11053,16 @@ var j_ = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < k_) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < lv) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Ug(t));
-		if (t.peer && o.some((e) => ![t.peer, r.account].includes(A_(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && o.some((e) => ![t.peer, r.account].includes(uv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: s,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, M_ = class {
+}, fv = class {
 	services;
 	space;
 	writer;
@@ -10761,7 +11085,7 @@ var j_ = class {
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: A_(e, this.space),
+			account: uv(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -10808,7 +11132,7 @@ var j_ = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => A_(e, this.space)));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => uv(e, this.space)));
 		await t_(() => this.services.backend.kms.authorize(Ug(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
@@ -10823,7 +11147,7 @@ var j_ = class {
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await t_(async () => {
-			let n = (await t.resource(Ug(this.space))).authorizations.find((t) => A_(t, this.space) === e);
+			let n = (await t.resource(Ug(this.space))).authorizations.find((t) => uv(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -10834,7 +11158,7 @@ var j_ = class {
 		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, N_ = class {
+}, pv = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -10876,10 +11200,11 @@ var j_ = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, P_ = class {
+}, mv = class {
 	id;
 	resource;
 	members;
+	files;
 	services;
 	writer;
 	path;
@@ -10891,7 +11216,7 @@ var j_ = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Ug(t), this.path = `/spaces/${t.id}`, this.writer = new j_(e, t), this.members = new M_(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Ug(t), this.path = `/spaces/${t.id}`, this.writer = new dv(e, t), this.members = new fv(e, t, this.writer), this.files = new cv(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this;
@@ -10913,7 +11238,7 @@ var j_ = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new N_((t) => this.history({
+		let t = this.timelines.get(e) ?? new pv((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -10930,18 +11255,22 @@ var j_ = class {
 		return this.absorbOne(await this.services.transport.call("GET", `${this.path}/messages/${e}`));
 	}
 	async edit(e, t) {
-		b_(t);
-		let n = e.revision + 1;
+		let n = {
+			...t,
+			files: e.content?.files ?? []
+		};
+		L_(n);
+		let r = e.revision + 1;
 		return this.absorbOne(await t_(this.writer.prepare({
 			purpose: "message",
 			message: e.id,
 			thread: e.thread,
-			revision: n
-		}, t, (r, i) => this.services.transport.attempt("PUT", `${this.path}/messages/${e.sequence}`, {
+			revision: r
+		}, n, (t, i) => this.services.transport.attempt("PUT", `${this.path}/messages/${e.sequence}`, {
 			epoch: i,
-			revision: n,
-			content: r,
-			mentions: t.mentions
+			revision: r,
+			content: t,
+			mentions: n.mentions
 		}))));
 	}
 	async delete(e) {
@@ -10952,7 +11281,7 @@ var j_ = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await t_(t.length === 0 ? n : this.writer.prepare(x_(e), { emoji: t }, n)));
+		return this.absorbOne(await t_(t.length === 0 ? n : this.writer.prepare(R_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return t_(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -10979,7 +11308,8 @@ var j_ = class {
 			epoch: i,
 			thread: t,
 			content: r,
-			mentions: n.mentions
+			mentions: n.mentions,
+			files: p_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11010,7 +11340,7 @@ var j_ = class {
 		this.services.changed();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => t_(() => S_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => t_(() => z_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11037,10 +11367,10 @@ var j_ = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, F_ = (e) => e.map((e) => ({
+}, hv = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), I_ = class e {
+})), gv = class e {
 	account;
 	directory;
 	outbox;
@@ -11064,7 +11394,7 @@ var j_ = class {
 			backend: e,
 			transport: new n_(e),
 			changed: t
-		}, this.directory = new a_(this.services), this.outbox = new w_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new O_(e.origin, this.services.transport, {
+		}, this.directory = new a_(this.services), this.outbox = new V_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new G_(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
@@ -11109,7 +11439,7 @@ var j_ = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: F_(t)
+			members: hv(t)
 		});
 	}
 	async openDirect(e) {
@@ -11123,11 +11453,11 @@ var j_ = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: F_([e])
+			members: hv([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		b_(n);
+		L_(n);
 		let r = wr();
 		return await this.outbox.add({
 			id: r,
@@ -11135,7 +11465,7 @@ var j_ = class {
 			thread: t,
 			content: n,
 			error: ""
-		}), r;
+		}), e.files.noteQueued(n.files), r;
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11177,7 +11507,7 @@ var j_ = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!Vg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new P_(this.services, e), r = new o_(n, this.started ? {
+		let n = new mv(this.services, e), r = new o_(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11231,7 +11561,7 @@ var j_ = class {
 			}
 		}
 	}
-}, L_ = 4096, R_ = class {
+}, _v = 4096, vv = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -11242,7 +11572,7 @@ var j_ = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await h_(n, e, t)
+			data: await M_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -11250,7 +11580,7 @@ var j_ = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && g_(r, n, t.data);
+		return r && N_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -11258,9 +11588,9 @@ var j_ = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= L_ && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= _v && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await f_(t)
+			key: await k_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -11270,7 +11600,7 @@ var j_ = class {
 			throw t;
 		}
 	}
-}, z_ = class {
+}, yv = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -11330,7 +11660,7 @@ var j_ = class {
 	}
 };
 // sdk/src/messaging.ts
-async function B_({ server: e, credentials: t, identityFingerprint: n }) {
+async function bv({ server: e, credentials: t, identityFingerprint: n }) {
 	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Fg(a);
 	if (n) {
 		let e = await c.get("trust") ?? await og(s);
@@ -11357,12 +11687,12 @@ async function B_({ server: e, credentials: t, identityFingerprint: n }) {
 		await d.signIn(e, n);
 	}
 	u.device = u.state.device;
-	let f = await I_.start({
+	let f = await gv.start({
 		origin: r,
 		agent: d,
 		account: await d.accountName(),
-		keyring: new R_(() => d.keys()),
-		outbox: new z_(c, o("outbox")),
+		keyring: new vv(() => d.keys()),
+		outbox: new yv(c, o("outbox")),
 		kms: {
 			resource: async (e) => (await d.keys()).resource(e),
 			createResource: async (e) => (await d.keys()).createResource(e),
@@ -11374,4 +11704,4 @@ async function B_({ server: e, credentials: t, identityFingerprint: n }) {
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
 	return f;
 }
-export { i as Failure, pg as Meeting, r as SottoRoom, B_ as connectMessaging, fg as join };
+export { i as Failure, pg as Meeting, r as SottoRoom, bv as connectMessaging, fg as join };

@@ -139,6 +139,7 @@ export class MessagingClient {
     checkContent(content);
     const id = random();
     await this.outbox.add({ id, space: space.id, thread, content, error: '' });
+    space.files.noteQueued(content.files);
     return id;
   }
 

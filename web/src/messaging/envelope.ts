@@ -10,7 +10,7 @@ const tagBytes = 16;
 
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
-  purpose: 'message' | 'title' | 'reactions';
+  purpose: 'message' | 'title' | 'reactions' | 'upload';
   resource: string;
   key: string;
   sender: string;

@@ -1,6 +1,8 @@
 // Decrypted messages. Any member can write any plaintext, so each field is validated.
 
 import { Failure } from '../api';
+import { maxFiles, parseAttachments } from './attachment';
+import type { Attachment } from './attachment';
 import type { Backend } from './backend';
 import { measureSealed } from './envelope';
 import type { Context, Plaintext } from './envelope';
@@ -15,6 +17,8 @@ export interface Content {
   readonly mentions?: readonly string[];
   /** The URL of a meeting that members are invited to join. */
   readonly meeting?: string;
+  /** At most ten files, each from an `Upload` to this space. */
+  readonly files?: readonly Attachment[];
 }
 
 /** The state of a message. */
@@ -56,12 +60,14 @@ const listStrings = (value: unknown): string[] => (Array.isArray(value) ? value.
 function parseContent(plaintext: Plaintext | null): Content | null {
   const { text = '', mentions, meeting } = plaintext ?? {};
   if (!plaintext || typeof text !== 'string') return null;
-  return { text, mentions: listStrings(mentions), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
+  const files = parseAttachments(plaintext['files']);
+  return { text, mentions: listStrings(mentions), ...(files.length > 0 ? { files } : {}), ...(typeof meeting === 'string' && meeting ? { meeting } : {}) };
 }
 
 /** Fails with `too_large` if the appliance would refuse the content. */
 export function checkContent(content: Content): void {
   if (measureSealed(content) > maxMessageBytes) throw new Failure('too_large', `a message has at most ${maxMessageBytes} bytes of ciphertext`);
+  if ((content.files?.length ?? 0) > maxFiles) throw new Failure('too_large', `a message has at most ${maxFiles} files`);
   if ((content.mentions?.length ?? 0) > maxMentions) throw new Failure('too_large', `a message has at most ${maxMentions} mentions`);
 }
 

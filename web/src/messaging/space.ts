@@ -1,5 +1,7 @@
 // One conversation: its state for the signed-in account, and the operations on its messages.
 
+import { listUploads } from './attachment';
+import { Files } from './files';
 import { Members } from './members';
 import { checkContent, decryptMessage, reactionsContext } from './message';
 import type { Content, Message } from './message';
@@ -64,6 +66,8 @@ export class Space {
   readonly resource: string;
   /** Lists and changes the members. */
   readonly members: Members;
+  /** Uploads and downloads files. */
+  readonly files: Files;
   private readonly services: Services;
   private readonly writer: Writer;
   private readonly path: string;
@@ -83,6 +87,7 @@ export class Space {
     this.path = `/spaces/${state.id}`;
     this.writer = new Writer(services, state);
     this.members = new Members(services, state, this.writer);
+    this.files = new Files(services, state, this.writer);
   }
 
   /** The current state. */
@@ -112,8 +117,9 @@ export class Space {
     return this.absorbOne(await this.services.transport.call('GET', `${this.path}/messages/${sequence}`));
   }
 
-  /** Replaces the content of an own message. Fails with `conflict` if it was edited since it was read. */
-  async edit(message: Message, content: Content): Promise<Message> {
+  /** Replaces the content of an own message, except its files. Fails with `conflict` if it was edited since it was read. */
+  async edit(message: Message, edited: Content): Promise<Message> {
+    const content = { ...edited, files: message.content?.files ?? [] };
     checkContent(content);
     const revision = message.revision + 1;
     return this.absorbOne(await retry(this.writer.prepare({ purpose: 'message', message: message.id, thread: message.thread, revision }, content,
@@ -154,7 +160,7 @@ export class Space {
   /** @internal Makes one attempt to send an entry of the outbox. */
   async submit({ id, thread, content }: OutboxEntry): Promise<Message> {
     return this.absorbOne(await this.writer.prepare<wire.Message>({ purpose: 'message', message: id, thread }, content,
-      (sealed, epoch) => this.services.transport.attempt('POST', `${this.path}/messages`, { id, epoch, thread, content: sealed, mentions: content.mentions }))());
+      (sealed, epoch) => this.services.transport.attempt('POST', `${this.path}/messages`, { id, epoch, thread, content: sealed, mentions: content.mentions, files: listUploads(content.files) }))());
   }
 
   /** @internal Adopts a state from the appliance, and fails if the KMS cannot be asked for the title's key. */

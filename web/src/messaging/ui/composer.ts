@@ -14,6 +14,7 @@ import type { Context, Part } from './context';
 import { Mentions, findMentionQuery } from './mentions';
 import { matchesQuery, nameOf } from './names';
 import { Suggestions } from './suggestions';
+import { Tray } from './tray';
 
 const maxSuggestions = 6;
 
@@ -28,6 +29,7 @@ export function emojiEntries(choose: (emoji: string) => void): Entry[] {
 
 export class Composer implements Part {
   readonly element: HTMLElement;
+  readonly tray: Tray;
   private readonly context: Context;
   private readonly space: Space;
   private readonly thread: number;
@@ -46,6 +48,7 @@ export class Composer implements Part {
     this.space = space;
     this.thread = thread;
     this.sent = sent;
+    this.tray = new Tray(context, space, thread);
     const ofSpace = drafts.get(space) ?? new Map<number, Draft>();
     this.draft = ofSpace.get(thread) ?? { text: '', mentions: new Mentions() };
     drafts.set(space, ofSpace.set(thread, this.draft));
@@ -61,7 +64,8 @@ export class Composer implements Part {
     const emoji = iconButton('smile', m('insertEmoji'), 'insert-emoji');
     const emojiMenu = menuFor(emoji, m('insertEmoji'), () => emojiEntries((chosen) => this.insert(chosen, this.input.selectionStart)));
     this.element = h('form', { class: 'msg-composer', on: { submit: (e) => { e.preventDefault(); void this.submit(); } } },
-      this.typing, this.suggestions.element, this.editBar, h('div', { class: 'msg-input' }, this.input, emoji, emojiMenu, this.sendButton),
+      this.typing, this.suggestions.element, this.editBar, this.tray.element,
+      h('div', { class: 'msg-input' }, this.input, this.tray.button, this.tray.picker, emoji, emojiMenu, this.sendButton),
       thread === 0 && h('p', { class: 'msg-hint' }, m('composeHelp')));
     requestAnimationFrame(() => this.fit());
   }
@@ -70,6 +74,8 @@ export class Composer implements Part {
     const { client } = this.context;
     const [first, second] = client.activity.listTyping(this.space.id, this.thread);
     setText(this.typing, second ? m('typingMany') : first ? m('typingOne', { name: nameOf(client, first) }) : raw(''));
+    this.tray.update();
+    this.sendButton.disabled = !this.canSubmit();
   }
 
   focus(): void {
@@ -84,6 +90,7 @@ export class Composer implements Part {
   private setEditing(editing: Composer['editing']): void {
     this.editing = editing;
     this.editBar.hidden = !editing;
+    this.tray.setEnabled(!editing);
     this.sendButton.ariaLabel = this.sendButton.title = m(editing ? 'save' : 'send');
     this.setValue((editing ?? this.draft).text);
     this.focus();
@@ -99,7 +106,13 @@ export class Composer implements Part {
     const { style } = this.input;
     style.height = 'auto';
     if (this.input.value) style.height = `${this.input.scrollHeight}px`;
-    this.sendButton.disabled = this.input.value.trim() === '';
+    this.sendButton.disabled = !this.canSubmit();
+  }
+
+  private canSubmit(): boolean {
+    const { editing, tray } = this;
+    const hasText = (editing ?? this.draft).text.trim() !== '';
+    return editing ? hasText || editing.message.content?.files !== undefined : tray.isComplete && (hasText || !tray.isEmpty);
   }
 
   private handleInput(): void {
@@ -148,7 +161,8 @@ export class Composer implements Part {
   private async submit(): Promise<void> {
     const { context, space, thread, editing } = this;
     const { text, mentions } = editing ?? this.draft;
-    if (text.trim() === '') return;
+    if (!editing && !this.tray.isComplete) context.app.notice(m('uploadsIncomplete'), 'warn');
+    if (!this.canSubmit()) return;
     const content = mentions.encode(text.trim());
     if (editing) {
       this.setEditing(null);
@@ -158,7 +172,7 @@ export class Composer implements Part {
       return this.setEditing({ ...editing, message: space.timeline(editing.message.thread).find(editing.message.sequence) ?? editing.message });
     }
     this.setValue('');
-    if (await perform(context, context.client.send(space, { ...content, thread }))) {
+    if (await this.tray.submit((files) => perform(context, context.client.send(space, { ...content, ...(files.length > 0 ? { files } : {}), thread })))) {
       if (this.draft.text === '') this.draft.mentions = new Mentions();
       return this.sent();
     }

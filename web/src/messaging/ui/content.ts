@@ -18,9 +18,9 @@ export function renderContent({ client }: Context, content: Content): Node[] {
   return [content.text ? text : null, renderMeeting(content.meeting ?? '')].filter((node) => node !== null);
 }
 
-/** The text with names in place of mentions. */
+/** The text with names in place of mentions, or else the names of the files. */
 export function toPlainText(client: MessagingClient, content: Content): string {
-  return content.text.replace(mentionSyntax, (_, account: string) => `@${nameOf(client, account)}`);
+  return content.text.replace(mentionSyntax, (_, account: string) => `@${nameOf(client, account)}`) || (content.files ?? []).map(({ name }) => name).join(', ');
 }
 
 function renderNode(client: MessagingClient, node: MarkdownNode): Node {

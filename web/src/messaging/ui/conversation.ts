@@ -25,8 +25,10 @@ const maxAnnouncedLength = 200;
 function pane(context: Context, space: Space, thread: number, threads: RowHost['threads']): Part & { list: MessageList; composer: Composer } {
   const list = new MessageList({ context, space, threads, edit: (message) => composer.edit(message) }, thread);
   const composer = new Composer(context, space, thread, () => list.scrollToEnd());
+  const element = h('div', { class: 'msg-pane' }, list.element, composer.element);
+  composer.tray.listen(element);
   return {
-    list, composer, element: h('div', { class: 'msg-pane' }, list.element, composer.element),
+    list, composer, element,
     update() {
       composer.update();
       list.update();

@@ -180,7 +180,7 @@ export class MessageList implements Part {
   private createPart(item: Item): Part {
     // A key always names the same kind of item. A removed row may still finish an action.
     const follow = <T extends Item>(first: T) => (): T => (this.items.get(first.key) as T | undefined) ?? first;
-    if ('entry' in item) return pendingRow(this.host.context, follow(item));
+    if ('entry' in item) return pendingRow(this.host.context, this.host.space, follow(item));
     if ('message' in item) return item.message.kind === 'text' ? messageRow(this.host, follow(item)) : noticeRow(this.host.context, item.message);
     const element = h('p', { class: `msg-divider${item.unread ? ' unread' : ''}` });
     return { element, update: () => setText(element, follow(item)().divider) };

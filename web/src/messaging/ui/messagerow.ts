@@ -17,6 +17,7 @@ import { renderContent, toPlainText } from './content';
 import { PartCache, iconButton, onChange, perform, textButton } from './context';
 import type { Context, Part } from './context';
 import { confirmAction } from './dialogs';
+import { renderFiles } from './filecards';
 import { externalTag, isExternal, listNames, nameOf } from './names';
 
 /** What a row needs of its list. */
@@ -60,7 +61,7 @@ export function messageRow(host: RowHost, read: () => { message: Message; contin
   const drawBody = onChange((revision: number, deleted: boolean, unreadable: boolean, _text: string) => {
     const { content } = current();
     if (!content) body.replaceChildren(h('p', { class: `msg-absent${unreadable ? ' unreadable' : ''}` }, unreadable && icon('warning'), m(deleted ? 'deleted' : 'unreadable')));
-    else body.replaceChildren(...renderContent(context, content), ...(revision > 0 ? [h('span', { class: 'msg-edited' }, m('edited'))] : []));
+    else body.replaceChildren(...renderContent(context, content), ...(revision > 0 ? [h('span', { class: 'msg-edited' }, m('edited'))] : []), ...renderFiles(context, host.space, content, true));
     element.classList.toggle('deleted', deleted);
     element.classList.toggle('mentioned', content?.mentions?.includes(client.account) ?? false);
   });
@@ -122,18 +123,20 @@ function listActions(host: RowHost, message: Message): Entry[] {
   const own = message.sender === client.account;
   const text = content ? content.meeting ?? toPlainText(client, content) : m('unreadable');
   const entries: Entry[] = [{ label: m('copy'), action: 'copy', glyph: 'link', run: () => void app.copy(text, m('copied')) }];
-  if (own && content?.text) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => host.edit(message) });
+  if (own && (content?.text || content?.files)) entries.push({ label: m('edit'), action: 'edit', glyph: 'edit', run: () => host.edit(message) });
   if (own || space.info.moderator) {
     entries.push({ label: m('delete'), action: 'delete', glyph: 'close', danger: true, run: () => confirmAction(m('deleteTitle'), m('deleteText'), m('delete'), () => space.delete(message)) });
   }
   return entries;
 }
 
-export function pendingRow(context: Context, read: () => { entry: OutboxEntry; continued: boolean }): Part {
+/** `space` is null if the account is no longer a member. */
+export function pendingRow(context: Context, space: Space | null, read: () => { entry: OutboxEntry; continued: boolean }): Part {
   const { client } = context;
   const { id, content } = read().entry;
   const status = h('div', { class: 'msg-status' });
-  const element = h('article', { class: 'msg-row pending', tabIndex: -1 }, renderHead(client, client.account, null), h('div', { class: 'msg-body' }, ...renderContent(context, content)), status);
+  const body = h('div', { class: 'msg-body' }, ...renderContent(context, content), ...renderFiles(context, space, content, false));
+  const element = h('article', { class: 'msg-row pending', tabIndex: -1 }, renderHead(client, client.account, null), body, status);
   const drawStatus = onChange((error: string, connected: boolean) => {
     const discard = textButton(m('discard'), 'discard', () => void perform(context, client.outbox.discard(id)));
     status.dataset['state'] = error ? 'failed' : connected ? 'sending' : 'waiting';

@@ -10,6 +10,7 @@ import { pageHead, problemBox } from '../../ui/parts';
 import type { View } from '../../ui/view';
 import { isTransient } from '../transport';
 import type { Part } from './context';
+import { removeStaleCopies } from './saving';
 import { connectClient } from './session';
 import { workspace } from './workspace';
 
@@ -21,6 +22,8 @@ export function messagesPage(app: App): View {
   /** The sign-in that the page shows or is connecting. */
   let device = '';
   let timer: ReturnType<typeof setTimeout> | undefined;
+
+  void removeStaleCopies();
 
   const showStatus = (content: HTMLElement): void => element.replaceChildren(pageHead(app, corner(app)), h('main', { class: 'account-body' }, content));
 

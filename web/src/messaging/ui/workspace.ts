@@ -36,7 +36,7 @@ function placeholder(context: Context): Part {
       setText(text, m(readAddress().space ? 'notMember' : 'welcomeText'));
       const stranded = client.outbox.entries.filter((entry) => entry.error && !client.getSpace(entry.space));
       unsent.hidden = stranded.length === 0;
-      setChildren(rows, parts.sync(stranded, ({ id }) => id, (entry) => pendingRow(context, () => ({ entry, continued: false }))).map((part) => part.element));
+      setChildren(rows, parts.sync(stranded, ({ id }) => id, (entry) => pendingRow(context, null, () => ({ entry, continued: false }))).map((part) => part.element));
     },
   };
 }
