@@ -4040,40 +4040,40 @@ var Ci = [0, () => {}], wi = (e) => [1, (t, n) => {
 }], Ti = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, z = (e) => [2, (t, n) => {
+}, Ei = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Ei = (e, t) => {
+}], Di = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, B = (e) => [4, (t, n) => {
+}, z = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Di = (e, t) => {
+}], Oi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Oi = (e) => [8, (t, n) => {
+}, ki = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], ki = (e, t) => {
+}], Ai = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
 	} catch {
 		return;
 	}
-}, V = (e) => {
-	let [t, n] = Ai(e.length);
+}, B = (e) => {
+	let [t, n] = ji(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Ai(e) {
+function ji(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -4087,7 +4087,7 @@ function Ai(e) {
 	}];
 	throw new k("Length too large to encode (max is 2^30 - 1)");
 }
-function ji(e, t = 0) {
+function Mi(e, t = 0) {
 	if (t >= e.length) throw new k("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -4110,13 +4110,13 @@ function ji(e, t = 0) {
 	}
 	throw new k("8-byte length not supported in this implementation");
 }
-var H = (e, t) => {
+var V = (e, t) => {
 	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = ji(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = Mi(e, t), i = r + n;
 	if (t + i > e.length) throw new k("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function U(e) {
+function H(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -4125,15 +4125,15 @@ function U(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Ai(n);
+		let [i, a] = ji(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function W(e) {
+function U(e) {
 	return (t, n) => {
-		let r = H(t, n);
+		let r = V(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -4145,42 +4145,42 @@ function W(e) {
 		return [s, a];
 	};
 }
-function Mi(e) {
-	return R([U(R([L(V, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
 function Ni(e) {
-	return M(W(N([M(H, Rn), e], (e, t) => [e, t])), (e) => {
+	return R([H(R([L(B, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function Pi(e) {
+	return M(U(N([M(V, Rn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
-}
-function Pi(e, t) {
-	return L(U(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
 function Fi(e, t) {
-	return M(W(N([e, t], (e, t) => [e, t])), (e) => {
+	return L(H(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Ii(e, t) {
+	return M(U(N([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ii(e) {
-	return L(U(R([Oi, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function Li(e) {
-	return M(W(N([ki, e], (e, t) => [e, t])), (e) => new Map(e));
+	return L(H(R([ki, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Ri(e) {
+	return M(U(N([Ai, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Ri(e, t, n) {
-	return n.digest(zi(e, t));
+function zi(e, t, n) {
+	return n.digest(Bi(e, t));
 }
-function zi(e, t) {
+function Bi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return I(Si([V, V]))([n, t]);
+	return I(Si([B, B]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Bi(e) {
+function Vi(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4193,7 +4193,7 @@ function Bi(e) {
 		}];
 	};
 }
-function Vi(e) {
+function Hi(e) {
 	return (t, n) => {
 		if (Ti(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
@@ -4203,29 +4203,29 @@ function Vi(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Hi(e) {
-	return (t) => Object.values(e).includes(t) ? Ui(e)[t] : void 0;
-}
 function Ui(e) {
+	return (t) => Object.values(e).includes(t) ? Wi(e)[t] : void 0;
+}
+function Wi(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Wi(e) {
+function Gi(e) {
 	return (t) => {
-		let n = Hi(e)(t);
+		let n = Ui(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Gi(e) {
+function Ki(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Ki = {
+var qi = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4245,225 +4245,225 @@ var Ki = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, qi = L(z, Gi(Ki)), Ji = P(Ei, Wi(Ki)), Yi = {
+}, Ji = L(Ei, Ki(qi)), Yi = P(Di, Gi(qi)), Xi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Xi = L(z, (e) => Yi[e]), Zi = P(Ei, Hi(Yi));
+}, Zi = L(Ei, (e) => Xi[e]), Qi = P(Di, Ui(Xi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function G(e, t) {
+function W(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var Qi = (e) => typeof e == "number" ? z(e) : Xi(e), $i = vi(Zi, Ei), ea = R([Qi, V], (e) => [e.extensionType, e.extensionData]), ta = N([$i, H], (e, t) => ({
+var $i = (e) => typeof e == "number" ? Ei(e) : Zi(e), ea = vi(Qi, Di), ta = R([$i, B], (e) => [e.extensionType, e.extensionData]), na = N([ea, V], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function na(e, t) {
-	return e.extensionType === t.extensionType && G(e.extensionData, t.extensionData);
-}
 function ra(e, t) {
-	return e.length === t.length && e.every((e, n) => na(e, t[n]));
+	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
 }
 function ia(e, t) {
-	return e.filter((e) => !aa(e.extensionType)).every((e) => t.extensions.includes(oa(e.extensionType)));
+	return e.length === t.length && e.every((e, n) => ra(e, t[n]));
 }
-function aa(e) {
-	return typeof e != "number";
+function aa(e, t) {
+	return e.filter((e) => !oa(e.extensionType)).every((e) => t.extensions.includes(sa(e.extensionType)));
 }
 function oa(e) {
-	return typeof e == "number" ? e : Yi[e];
+	return typeof e != "number";
+}
+function sa(e) {
+	return typeof e == "number" ? e : Xi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function sa(e, t, n, r) {
-	return r.sign(e, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function ca(e, t, n, r) {
+	return r.sign(e, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function ca(e, t, n, r, i) {
-	return i.verify(e, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function la(e, t, n, r, i) {
+	return i.verify(e, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var la = { mls10: 1 }, ua = L(z, (e) => la[e]), da = P(Ei, Hi(la)), fa = {
+var ua = { mls10: 1 }, da = L(Ei, (e) => ua[e]), fa = P(Di, Ui(ua)), pa = {
 	basic: 1,
 	x509: 2
-}, pa = L(z, Gi(fa)), ma = P(Ei, Wi(fa)), ha = R([
-	U(ua),
-	U(qi),
-	U(z),
-	U(z),
-	U(pa)
+}, ma = L(Ei, Ki(pa)), ha = P(Di, Gi(pa)), ga = R([
+	H(da),
+	H(Ji),
+	H(Ei),
+	H(Ei),
+	H(ma)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), ga = N([
-	W(da),
-	W(Ji),
-	W(Ei),
-	W(Ei),
-	W(ma)
+]), _a = N([
+	U(fa),
+	U(Yi),
+	U(Di),
+	U(Di),
+	U(ha)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), _a = R([pa, V], (e) => [e.credentialType, e.identity]), va = R([pa, U(V)], (e) => [e.credentialType, e.certificates]), ya = R([pa, V], (e) => [e.credentialType, e.data]), ba = (e) => {
+})), va = R([ma, B], (e) => [e.credentialType, e.identity]), ya = R([ma, H(B)], (e) => [e.credentialType, e.certificates]), ba = R([ma, B], (e) => [e.credentialType, e.data]), xa = (e) => {
 	switch (e.credentialType) {
-		case "basic": return _a(e);
-		case "x509": return va(e);
-		default: return ya(e);
+		case "basic": return va(e);
+		case "x509": return ya(e);
+		default: return ba(e);
 	}
-}, xa = M(H, (e) => ({
+}, Sa = M(V, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Sa = M(W(H), (e) => ({
+})), Ca = M(U(V), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Ca = F(ma, (e) => {
+})), wa = F(ha, (e) => {
 	switch (e) {
-		case "basic": return xa;
-		case "x509": return Sa;
+		case "basic": return Sa;
+		case "x509": return Ca;
 	}
-}), wa = {
+}), Ta = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Ta = L(wi, (e) => wa[e]), Ea = P(Ti, Hi(wa)), Da = R([Oi, Oi], (e) => [e.notBefore, e.notAfter]), Oa = N([ki, ki], (e, t) => ({
+}, Ea = L(wi, (e) => Ta[e]), Da = P(Ti, Ui(Ta)), Oa = R([ki, ki], (e) => [e.notBefore, e.notAfter]), ka = N([Ai, Ai], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), ka = {
+})), Aa = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Aa = R([
-	V,
-	V,
-	ba,
-	ha
+}, ja = R([
+	B,
+	B,
+	xa,
+	ga
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), ja = N([
-	H,
-	H,
-	Ca,
-	ga
+]), Ma = N([
+	V,
+	V,
+	wa,
+	_a
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Ma = R([
-	Ta,
-	Da,
-	U(ea)
+})), Na = R([
+	Ea,
+	Oa,
+	H(ta)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Na = R([Ta, U(ea)], (e) => [e.leafNodeSource, e.extensions]), Pa = R([
-	Ta,
-	V,
-	U(ea)
+]), Pa = R([Ea, H(ta)], (e) => [e.leafNodeSource, e.extensions]), Fa = R([
+	Ea,
+	B,
+	H(ta)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Fa = (e) => {
+]), Ia = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Ma(e);
-		case "update": return Na(e);
-		case "commit": return Pa(e);
+		case "key_package": return Na(e);
+		case "update": return Pa(e);
+		case "commit": return Fa(e);
 	}
-}, Ia = N([Oa, W(ta)], (e, t) => ({
+}, La = N([ka, U(na)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), La = M(W(ta), (e) => ({
+})), Ra = M(U(na), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Ra = N([H, W(ta)], (e, t) => ({
+})), za = N([V, U(na)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), za = F(Ea, (e) => {
+})), Ba = F(Da, (e) => {
 	switch (e) {
-		case "key_package": return Ia;
-		case "update": return La;
-		case "commit": return Ra;
+		case "key_package": return La;
+		case "update": return Ra;
+		case "commit": return za;
 	}
-}), Ba = R([
-	Na,
-	V,
-	B
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Va = R([
+}), Va = R([
 	Pa,
-	V,
-	B
+	B,
+	z
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ha = (e) => {
+]), Ha = R([
+	Fa,
+	B,
+	z
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Ua = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Ma(e);
-		case "update": return Ba(e);
-		case "commit": return Va(e);
+		case "key_package": return Na(e);
+		case "update": return Va(e);
+		case "commit": return Ha(e);
 	}
-}, Ua = N([
-	La,
-	H,
-	Di
+}, Wa = N([
+	Ra,
+	V,
+	Oi
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Wa = N([
-	Ra,
-	H,
-	Di
+})), Ga = N([
+	za,
+	V,
+	Oi
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-F(Ea, (e) => {
+F(Da, (e) => {
 	switch (e) {
-		case "key_package": return Ia;
-		case "update": return Ua;
-		case "commit": return Wa;
+		case "key_package": return La;
+		case "update": return Wa;
+		case "commit": return Ga;
 	}
 });
-var Ga = R([Aa, Ha], (e) => [e, e]), Ka = R([
-	Aa,
-	Fa,
-	V
+var Ka = R([ja, Ua], (e) => [e, e]), qa = R([
+	ja,
+	Ia,
+	B
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), qa = N([
-	ja,
-	za,
-	H
+]), Ja = N([
+	Ma,
+	Ba,
+	V
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ja = P(qa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Ya = P(qa, (e) => e.leafNodeSource === "commit" ? e : void 0), Xa = P(qa, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Za(e, t, n) {
+})), Ya = P(Ja, (e) => e.leafNodeSource === "key_package" ? e : void 0), Xa = P(Ja, (e) => e.leafNodeSource === "commit" ? e : void 0), Za = P(Ja, (e) => e.leafNodeSource === "update" ? e : void 0);
+function Qa(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4483,66 +4483,66 @@ function Za(e, t, n) {
 		};
 	}
 }
-async function Qa(e, t, n) {
-	return {
-		...e,
-		signature: await sa(t, "LeafNodeTBS", I(Ga)(e), n)
-	};
-}
 async function $a(e, t, n) {
 	return {
 		...e,
-		signature: await sa(t, "LeafNodeTBS", I(Ga)(e), n)
+		signature: await ca(t, "LeafNodeTBS", I(Ka)(e), n)
 	};
 }
-function eo(e, t, n, r) {
-	return ca(e.signaturePublicKey, "LeafNodeTBS", I(Ga)(Za(e, t, n)), e.signature, r);
+async function eo(e, t, n) {
+	return {
+		...e,
+		signature: await ca(t, "LeafNodeTBS", I(Ka)(e), n)
+	};
 }
-function to(e, t) {
-	return ca(e.signaturePublicKey, "LeafNodeTBS", I(Ga)(e), e.signature, t);
+function to(e, t, n, r) {
+	return la(e.signaturePublicKey, "LeafNodeTBS", I(Ka)(Qa(e, t, n)), e.signature, r);
+}
+function no(e, t) {
+	return la(e.signaturePublicKey, "LeafNodeTBS", I(Ka)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var no = R([
-	ua,
-	qi,
-	V,
-	Ka,
-	U(ea)
+var ro = R([
+	da,
+	Ji,
+	B,
+	qa,
+	H(ta)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), ro = N([
-	da,
-	Ji,
-	H,
-	Ja,
-	W(ta)
+]), io = N([
+	fa,
+	Yi,
+	V,
+	Ya,
+	U(na)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), io = R([no, V], (e) => [e, e.signature]), ao = N([ro, H], (e, t) => ({
+})), ao = R([ro, B], (e) => [e, e.signature]), oo = N([io, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function oo(e, t, n) {
+async function so(e, t, n) {
 	return {
 		...e,
-		signature: await sa(t, "KeyPackageTBS", I(no)(e), n)
+		signature: await ca(t, "KeyPackageTBS", I(ro)(e), n)
 	};
 }
-async function so(e, t) {
-	return ca(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(no)(e), e.signature, t);
+async function co(e, t) {
+	return la(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(ro)(e), e.signature, t);
 }
-function co(e, t) {
-	return Ri("MLS 1.0 KeyPackage Reference", I(io)(e), t);
+function lo(e, t) {
+	return zi("MLS 1.0 KeyPackage Reference", I(ao)(e), t);
 }
-async function lo(e, t, n, r, i, a, o) {
+async function uo(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4557,98 +4557,98 @@ async function lo(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await oo({
+		publicPackage: await so({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await $a(u, i.signKey, a.signature),
+			leafNode: await eo(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function uo(e, t, n, r, i) {
+function fo(e, t, n, r, i) {
 	return i.expand(e, I(Si([
-		z,
-		V,
-		V
+		Ei,
+		B,
+		B
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
 		n
 	]), r);
 }
-async function K(e, t, n) {
-	return uo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function G(e, t, n) {
+	return fo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function fo(e, t, n, r, i) {
-	return uo(e, t, I(B)(n), r, i);
+async function po(e, t, n, r, i) {
+	return fo(e, t, I(z)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var po = {
+var mo = {
 	external: 1,
 	resumption: 2
-}, mo = L(wi, (e) => po[e]), ho = P(Ti, Hi(po)), go = {
+}, ho = L(wi, (e) => mo[e]), go = P(Ti, Ui(mo)), _o = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, _o = L(wi, (e) => go[e]), vo = P(Ti, Hi(go)), yo = R([mo, V], (e) => [e.psktype, e.pskId]), bo = R([
-	mo,
-	_o,
-	V,
-	Oi
+}, vo = L(wi, (e) => _o[e]), yo = P(Ti, Ui(_o)), bo = R([ho, B], (e) => [e.psktype, e.pskId]), xo = R([
+	ho,
+	vo,
+	B,
+	ki
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), xo = N([
-	vo,
-	H,
-	ki
+]), So = N([
+	yo,
+	V,
+	Ai
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), So = (e) => {
+})), Co = (e) => {
 	switch (e.psktype) {
-		case "external": return yo(e);
-		case "resumption": return bo(e);
+		case "external": return bo(e);
+		case "resumption": return xo(e);
 	}
-}, Co = F(ho, (e) => {
+}, wo = F(go, (e) => {
 	switch (e) {
-		case "external": return M(H, (t) => ({
+		case "external": return M(V, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return M(xo, (t) => ({
+		case "resumption": return M(So, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), wo = R([So, V], (e) => [e, e.pskNonce]), To = N([Co, H], (e, t) => ({
+}), To = R([Co, B], (e) => [e, e.pskNonce]), Eo = N([wo, V], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Eo = R([
-	wo,
-	z,
-	z
+})), Do = R([
+	To,
+	Ei,
+	Ei
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Do(e, t, n, r, i, a) {
+async function Oo(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await uo(await a.kdf.extract(o, n), "derived psk", I(Eo)({
+	return a.kdf.extract(await fo(await a.kdf.extract(o, n), "derived psk", I(Do)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Oo = {
+var ko = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4656,111 +4656,111 @@ var Oo = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, ko = L(z, (e) => Oo[e]), Ao = P(Ei, Hi(Oo)), jo = L(io, (e) => e.keyPackage), Mo = M(ao, (e) => ({ keyPackage: e })), No = L(Ka, (e) => e.leafNode), Po = M(Xa, (e) => ({ leafNode: e })), Fo = L(B, (e) => e.removed), Io = M(Di, (e) => ({ removed: e })), Lo = L(wo, (e) => e.preSharedKeyId), Ro = M(To, (e) => ({ preSharedKeyId: e })), zo = R([
-	V,
-	ua,
-	qi,
-	U(ea)
+}, Ao = L(Ei, (e) => ko[e]), jo = P(Di, Ui(ko)), Mo = L(ao, (e) => e.keyPackage), No = M(oo, (e) => ({ keyPackage: e })), Po = L(qa, (e) => e.leafNode), Fo = M(Za, (e) => ({ leafNode: e })), Io = L(z, (e) => e.removed), Lo = M(Oi, (e) => ({ removed: e })), Ro = L(To, (e) => e.preSharedKeyId), zo = M(Eo, (e) => ({ preSharedKeyId: e })), Bo = R([
+	B,
+	da,
+	Ji,
+	H(ta)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Bo = N([
-	H,
-	da,
-	Ji,
-	W(ta)
+]), Vo = N([
+	V,
+	fa,
+	Yi,
+	U(na)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Vo = L(V, (e) => e.kemOutput), Ho = M(H, (e) => ({ kemOutput: e })), Uo = L(U(ea), (e) => e.extensions), Wo = M(W(ta), (e) => ({ extensions: e })), Go = R([ko, jo], (e) => [e.proposalType, e.add]), Ko = R([ko, No], (e) => [e.proposalType, e.update]), qo = R([ko, Fo], (e) => [e.proposalType, e.remove]), Jo = R([ko, Lo], (e) => [e.proposalType, e.psk]), Yo = R([ko, zo], (e) => [e.proposalType, e.reinit]), Xo = R([ko, Vo], (e) => [e.proposalType, e.externalInit]), Zo = R([ko, Uo], (e) => [e.proposalType, e.groupContextExtensions]), Qo = R([z, V], (e) => [e.proposalType, e.proposalData]), $o = (e) => {
+})), Ho = L(B, (e) => e.kemOutput), Uo = M(V, (e) => ({ kemOutput: e })), Wo = L(H(ta), (e) => e.extensions), Go = M(U(na), (e) => ({ extensions: e })), Ko = R([Ao, Mo], (e) => [e.proposalType, e.add]), qo = R([Ao, Po], (e) => [e.proposalType, e.update]), Jo = R([Ao, Io], (e) => [e.proposalType, e.remove]), Yo = R([Ao, Ro], (e) => [e.proposalType, e.psk]), Xo = R([Ao, Bo], (e) => [e.proposalType, e.reinit]), Zo = R([Ao, Ho], (e) => [e.proposalType, e.externalInit]), Qo = R([Ao, Wo], (e) => [e.proposalType, e.groupContextExtensions]), $o = R([Ei, B], (e) => [e.proposalType, e.proposalData]), es = (e) => {
 	switch (e.proposalType) {
-		case "add": return Go(e);
-		case "update": return Ko(e);
-		case "remove": return qo(e);
-		case "psk": return Jo(e);
-		case "reinit": return Yo(e);
-		case "external_init": return Xo(e);
-		case "group_context_extensions": return Zo(e);
-		default: return Qo(e);
+		case "add": return Ko(e);
+		case "update": return qo(e);
+		case "remove": return Jo(e);
+		case "psk": return Yo(e);
+		case "reinit": return Xo(e);
+		case "external_init": return Zo(e);
+		case "group_context_extensions": return Qo(e);
+		default: return $o(e);
 	}
-}, es = M(Mo, (e) => ({
+}, ts = M(No, (e) => ({
 	proposalType: "add",
 	add: e
-})), ts = M(Po, (e) => ({
+})), ns = M(Fo, (e) => ({
 	proposalType: "update",
 	update: e
-})), ns = M(Io, (e) => ({
+})), rs = M(Lo, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), rs = M(Ro, (e) => ({
+})), is = M(zo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), is = M(Bo, (e) => ({
+})), as = M(Vo, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), as = M(Ho, (e) => ({
+})), os = M(Uo, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), os = M(Wo, (e) => ({
+})), ss = M(Go, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function ss(e) {
-	return M(H, (t) => ({
+function cs(e) {
+	return M(V, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var cs = vi(F(Ao, (e) => {
+var ls = vi(F(jo, (e) => {
 	switch (e) {
-		case "add": return es;
-		case "update": return ts;
-		case "remove": return ns;
-		case "psk": return rs;
-		case "reinit": return is;
-		case "external_init": return as;
-		case "group_context_extensions": return os;
+		case "add": return ts;
+		case "update": return ns;
+		case "remove": return rs;
+		case "psk": return is;
+		case "reinit": return as;
+		case "external_init": return os;
+		case "group_context_extensions": return ss;
 	}
-}), F(Ei, (e) => ss(e))), ls = {
+}), F(Di, (e) => cs(e))), us = {
 	proposal: 1,
 	reference: 2
-}, us = L(wi, (e) => ls[e]), ds = P(Ti, Hi(ls)), fs = R([us, $o], (e) => [e.proposalOrRefType, e.proposal]), ps = R([us, V], (e) => [e.proposalOrRefType, e.reference]), ms = (e) => {
+}, ds = L(wi, (e) => us[e]), fs = P(Ti, Ui(us)), ps = R([ds, es], (e) => [e.proposalOrRefType, e.proposal]), ms = R([ds, B], (e) => [e.proposalOrRefType, e.reference]), hs = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return fs(e);
-		case "reference": return ps(e);
+		case "proposal": return ps(e);
+		case "reference": return ms(e);
 	}
-}, hs = F(ds, (e) => {
+}, gs = F(fs, (e) => {
 	switch (e) {
-		case "proposal": return M(cs, (t) => ({
+		case "proposal": return M(ls, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return M(H, (t) => ({
+		case "reference": return M(V, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function gs(e, t, n, r, i) {
-	return i.seal(e, r, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function _s(e, t, n, r, i) {
+	return i.seal(e, r, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function _s(e, t, n, r, i, a) {
-	return a.open(e, r, i, I(Si([V, V]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function vs(e, t, n, r, i, a) {
+	return a.open(e, r, i, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var vs = R([
-	ua,
-	qi,
-	V,
-	Oi,
-	V,
-	V,
-	U(ea)
+var ys = R([
+	da,
+	Ji,
+	B,
+	ki,
+	B,
+	B,
+	H(ta)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4769,14 +4769,14 @@ var vs = R([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), ys = N([
-	da,
-	Ji,
-	H,
-	ki,
-	H,
-	H,
-	W(ta)
+]), bs = N([
+	fa,
+	Yi,
+	V,
+	Ai,
+	V,
+	V,
+	U(na)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4786,159 +4786,159 @@ var vs = R([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function bs(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return uo(await n.extract(t, i), "epoch", I(vs)(e), n.size, n);
-}
 async function xs(e, t, n, r) {
-	return uo(await r.extract(t, n), "joiner", I(vs)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return fo(await n.extract(t, i), "epoch", I(ys)(e), n.size, n);
+}
+async function Ss(e, t, n, r) {
+	return fo(await r.extract(t, n), "joiner", I(ys)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Ss = {
+var Cs = {
 	leaf: 1,
 	parent: 2
-}, Cs = L(wi, (e) => Ss[e]), ws = P(Ti, Hi(Ss)), Ts = R([
-	V,
-	V,
-	U(B)
+}, ws = L(wi, (e) => Cs[e]), Ts = P(Ti, Ui(Cs)), Es = R([
+	B,
+	B,
+	H(z)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Es = N([
-	H,
-	H,
-	W(Di)
+]), Ds = N([
+	V,
+	V,
+	U(Oi)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
+function K(e) {
+	return e;
+}
 function q(e) {
 	return e;
 }
-function J(e) {
-	return e;
-}
-function Ds(e) {
+function Os(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function Os(e) {
+function ks(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function ks(e) {
+function As(e) {
 	return e % 2 == 0;
 }
-function Y(e) {
-	return q(e * 2);
-}
-function As(e) {
-	return J(e / 2);
-}
-function X(e) {
-	return e == 0 ? 0 : (e - 1) / 2 + 1;
+function J(e) {
+	return K(e * 2);
 }
 function js(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
+	return q(e / 2);
+}
+function Y(e) {
+	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
 function Ms(e) {
-	return q((1 << Ds(e)) - 1);
+	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
 function Ns(e) {
-	return Ms(js(e));
+	return K((1 << Os(e)) - 1);
 }
 function Ps(e) {
-	let t = Os(e);
-	if (t === 0) throw new A("leaf node has no children");
-	return q(e ^ 1 << t - 1);
+	return Ns(Ms(e));
 }
 function Fs(e) {
-	let t = Os(e);
+	let t = ks(e);
 	if (t === 0) throw new A("leaf node has no children");
-	return q(e ^ 3 << t - 1);
+	return K(e ^ 1 << t - 1);
 }
-function Is(e, t) {
-	if (e === Ns(t)) throw new A("root node has no parent");
-	let n = Os(e), r = e >> n + 1 & 1;
-	return q((e | 1 << n) ^ r << n + 1);
+function Is(e) {
+	let t = ks(e);
+	if (t === 0) throw new A("leaf node has no children");
+	return K(e ^ 3 << t - 1);
 }
 function Ls(e, t) {
-	let n = Is(e, t);
-	return e < n ? Fs(n) : Ps(n);
+	if (e === Ps(t)) throw new A("root node has no parent");
+	let n = ks(e), r = e >> n + 1 & 1;
+	return K((e | 1 << n) ^ r << n + 1);
 }
 function Rs(e, t) {
-	let n = Ns(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Is(e, t), r.push(e);
-	return r;
+	let n = Ls(e, t);
+	return e < n ? Is(n) : Fs(n);
 }
 function zs(e, t) {
-	if (e === Ns(t)) return [];
-	let n = Rs(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Ls(e, t));
+	let n = Ps(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = Ls(e, t), r.push(e);
+	return r;
 }
-function Bs(e, t, n) {
-	return Rs(e, X(n)).includes(t);
+function Bs(e, t) {
+	if (e === Ps(t)) return [];
+	let n = zs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Rs(e, t));
+}
+function Vs(e, t, n) {
+	return zs(e, Y(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Vs = (e) => {
+var Hs = (e) => {
 	switch (e.nodeType) {
-		case "parent": return R([Cs, Ts], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return R([Cs, Ka], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return R([ws, Es], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return R([ws, qa], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Hs = F(ws, (e) => {
+}, Us = F(Ts, (e) => {
 	switch (e) {
-		case "parent": return M(Es, (t) => ({
+		case "parent": return M(Ds, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return M(qa, (t) => ({
+		case "leaf": return M(Ja, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Us(e) {
+function Ws(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Ws(e) {
+function Gs(e) {
 	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = Gs(e.length), n = e.slice();
+	let t = Ks(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Gs(e) {
+function Ks(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Ks(e) {
+function qs(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var qs = L(U(Bi(Vs)), Ks), Js = M(W(Vi(Hs)), Ws);
-function Ys(e) {
-	let t = e.findIndex((e, t) => e === void 0 && ks(q(t)));
-	if (!(t < 0)) return q(t);
-}
+var Js = L(H(Vi(Hs)), qs), Ys = M(U(Hi(Us)), Gs);
 function Xs(e) {
-	let t = Ys(e);
-	return t === void 0 ? q(e.length + 1) : t;
+	let t = e.findIndex((e, t) => e === void 0 && As(K(t)));
+	if (!(t < 0)) return K(t);
 }
-function Zs(e, t) {
-	let n = q(e.length + 1);
+function Zs(e) {
+	let t = Xs(e);
+	return t === void 0 ? K(e.length + 1) : t;
+}
+function Qs(e, t) {
+	let n = K(e.length + 1);
 	return [[
 		...e,
 		void 0,
@@ -4949,10 +4949,10 @@ function Zs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function Qs(e, t) {
-	let n = Ys(e);
-	if (n === void 0) return Zs(e, t);
-	let r = As(n), i = Rs(n, X(e.length)), a = e.slice();
+function $s(e, t) {
+	let n = Xs(e);
+	if (n === void 0) return Qs(e, t);
+	let r = js(n), i = zs(n, Y(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4971,53 +4971,53 @@ function Qs(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function $s(e, t, n) {
-	let r = Y(n), i = Rs(r, X(e.length)), a = e.slice();
+function ec(e, t, n) {
+	let r = J(n), i = zs(r, Y(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function ec(e, t) {
-	let n = Y(t), r = Rs(n, X(e.length)), i = e.slice();
+function tc(e, t) {
+	let n = J(t), r = zs(n, Y(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, tc(i);
+	return i[n] = void 0, nc(i);
 }
-function tc(e) {
-	return Ws(Ks(e));
-}
-function nc(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (ks(t)) return [];
-		let n = Ps(t), r = Fs(t), i = nc(e, n), a = nc(e, r);
-		return [...i, ...a];
-	}
-	return ks(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => Y(J(e)))];
+function nc(e) {
+	return Gs(qs(e));
 }
 function rc(e, t) {
-	let n = Y(e), r = As(q(t.length)), i = zs(n, r);
-	return Rs(n, r).filter((e, n) => nc(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (As(t)) return [];
+		let n = Fs(t), r = Is(t), i = rc(e, n), a = rc(e, r);
+		return [...i, ...a];
+	}
+	return As(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => J(q(e)))];
 }
 function ic(e, t) {
-	let n = Y(e), r = X(t.length), i = zs(n, r);
-	return Rs(n, r).reduce((e, n, r) => {
-		let a = nc(t, i[r]);
+	let n = J(e), r = js(K(t.length)), i = Bs(n, r);
+	return zs(n, r).filter((e, n) => rc(t, i[n]).length !== 0);
+}
+function ac(e, t) {
+	let n = J(e), r = Y(t.length), i = Bs(n, r);
+	return zs(n, r).reduce((e, n, r) => {
+		let a = rc(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function ac(e, t) {
+function oc(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = q(t);
-		ks(e) && r(As(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		let e = K(t);
+		As(e) && r(js(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -5025,12 +5025,12 @@ function ac(e, t) {
 			}
 		});
 	}
-	return tc(n);
+	return nc(n);
 }
-function oc(e, t, n) {
-	let r = Ns(X(e.length)), i = Y(t);
+function sc(e, t, n) {
+	let r = Ps(Y(e.length)), i = J(t);
 	for (; i != r;) {
-		i = Is(i, X(e.length));
+		i = Ls(i, Y(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new A("Expected parent node");
@@ -5039,73 +5039,73 @@ function oc(e, t, n) {
 		}
 	}
 }
-function sc(e, t) {
-	return oc(e, As(t), (e, t) => e)?.[0] ?? Ns(X(e.length));
-}
 function cc(e, t) {
+	return sc(e, js(t), (e, t) => e)?.[0] ?? Ps(Y(e.length));
+}
+function lc(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (ks(q(n)) && e !== void 0) {
+		if (As(K(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return G(I(Ka)(e.leaf), I(Ka)(t));
+			return W(I(qa)(e.leaf), I(qa)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : As(q(n));
+	return n === -1 ? void 0 : js(K(n));
 }
-function lc(e, t) {
-	let n = e[Y(t)];
+function uc(e, t) {
+	let n = e[J(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var uc = R([
-	Cs,
-	B,
-	Bi(Ka)
+var dc = R([
+	ws,
+	z,
+	Vi(qa)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), dc = N([Di, Vi(qa)], (e, t) => ({
+]), fc = N([Oi, Hi(Ja)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), fc = R([
-	Cs,
-	Bi(Ts),
-	V,
-	V
+})), pc = R([
+	ws,
+	Vi(Es),
+	B,
+	B
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), pc = N([
-	Vi(Es),
-	H,
-	H
+]), mc = N([
+	Hi(Ds),
+	V,
+	V
 ], (e, t, n) => ({
 	nodeType: "parent",
 	parentNode: e,
 	leftHash: t,
 	rightHash: n
 }));
-F(ws, (e) => {
+F(Ts, (e) => {
 	switch (e) {
-		case "leaf": return dc;
-		case "parent": return pc;
+		case "leaf": return fc;
+		case "parent": return mc;
 	}
 });
-async function mc(e, t) {
-	return hc(e, Ms(e.length), t);
+async function hc(e, t) {
+	return gc(e, Ns(e.length), t);
 }
-async function hc(e, t, n) {
-	if (ks(t)) {
+async function gc(e, t, n) {
+	if (As(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		let i = I(uc)({
+		let i = I(dc)({
 			nodeType: "leaf",
-			leafIndex: As(t),
+			leafIndex: js(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
@@ -5113,45 +5113,45 @@ async function hc(e, t, n) {
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await hc(e, Ps(t), n), a = await hc(e, Fs(t), n), o = {
+		let i = await gc(e, Fs(t), n), a = await gc(e, Is(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(I(fc)(o));
+		return await n.digest(I(pc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var gc = R([
-	V,
-	V,
-	V
+var _c = R([
+	B,
+	B,
+	B
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function _c(e, t) {
+function vc(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function vc(e, t) {
+async function yc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || _c(n, await yc(e, t));
+	return n.length === 0 || vc(n, await bc(e, t));
 }
-function yc(e, t) {
+function bc(e, t) {
 	return e.reduce(async (n, r, i) => {
-		let a = q(i);
-		if (!ks(a) || r === void 0) return n;
-		let o = { ...await n }, s = Ns(X(e.length));
+		let a = K(i);
+		if (!As(a) || r === void 0) return n;
+		let o = { ...await n }, s = Ps(Y(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await xc(e, a, t);
+			let [r, i] = await Sc(e, a, t);
 			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = bc(n);
-			if (s !== void 0 && G(r, s)) {
+			let s = xc(n);
+			if (s !== void 0 && W(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -5163,41 +5163,41 @@ function yc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function bc(e) {
+function xc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function xc(e, t, n) {
-	let r = Ns(X(e.length));
+async function Sc(e, t, n) {
+	let r = Ps(Y(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = sc(e, t), a = e[i];
+	let i = cc(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Fs(i) : Ps(i);
+	let o = t < i ? Is(i) : Fs(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await hc(ac(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await gc(oc(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(I(gc)(c)), i];
+	return [await n.digest(I(_c)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Sc = R([V, V], (e) => [e.kemOutput, e.ciphertext]), Cc = N([H, H], (e, t) => ({
+var Cc = R([B, B], (e) => [e.kemOutput, e.ciphertext]), wc = N([V, V], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), wc = R([V, U(Sc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Tc = N([H, W(Cc)], (e, t) => ({
+})), Tc = R([B, H(Cc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Ec = N([V, U(wc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Ec = R([Ka, U(wc)], (e) => [e.leafNode, e.nodes]), Dc = N([Ya, W(Tc)], (e, t) => ({
+})), Dc = R([qa, H(Tc)], (e) => [e.leafNode, e.nodes]), Oc = N([Xa, U(Ec)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Oc(e, t, n, r, i, a = []) {
-	let o = e[Y(t)];
+async function kc(e, t, n, r, i, a = []) {
+	let o = e[J(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await K(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ic(t, e), d = e.slice();
-	Mc(d, t);
-	let [f, p] = await jc(u, s, t, d, i, new Set(a)), m = await Ac(u, p, i), h = await xc(m, Y(t), i.hash), g = await Qa({
+	let s = i.rng.randomBytes(i.kdf.size), c = await G(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ac(t, e), d = e.slice();
+	Nc(d, t);
+	let [f, p] = await Mc(u, s, t, d, i, new Set(a)), m = await jc(u, p, i), h = await Sc(m, J(t), i.hash), g = await $a({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5208,11 +5208,11 @@ async function Oc(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[Y(t)] = {
+	m[J(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await mc(m, i.hash), te = {
+	let ee = await hc(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -5221,17 +5221,17 @@ async function Oc(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(kc(e, m, te, i)))
+			nodes: await Promise.all(ne.map(Ac(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function kc(e, t, n, r) {
+function Ac(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Us(t[i.nodeIndex]),
+		hpkePublicKey: Ws(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await gs(await r.hpke.importPublicKey(Us(e[t])), "UpdatePathNode", I(vs)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await _s(await r.hpke.importPublicKey(Ws(e[t])), "UpdatePathNode", I(ys)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5239,9 +5239,9 @@ function kc(e, t, n, r) {
 		}))
 	});
 }
-async function Ac(e, t, n) {
+async function jc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await xc(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await Sc(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -5253,9 +5253,9 @@ async function Ac(e, t, n) {
 	}
 	return t;
 }
-async function jc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Mc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await K(s.secret, "path", i.kdf), l = await K(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = r[0], c = await G(s.secret, "path", i.kdf), l = await G(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5270,31 +5270,31 @@ async function jc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: Y(n),
+		nodeIndex: J(n),
 		sendTo: []
 	}], r]));
 }
-function Mc(e, t) {
-	for (let n of Rs(Y(t), X(e.length))) e[n] = void 0;
+function Nc(e, t) {
+	for (let n of zs(J(t), Y(e.length))) e[n] = void 0;
 }
-async function Nc(e, t, n, r, i = !1) {
+async function Pc(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[Y(t)];
+		let r = e[J(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (G(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && G(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[Y(t)] = {
+	a[J(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = rc(t, e).reverse();
-	Mc(a, t);
+	let o = ic(t, e).reverse();
+	Nc(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await xc(a, t, r);
+		let n = await Sc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5304,17 +5304,17 @@ async function Nc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!G((await xc(a, Y(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!W((await Sc(a, J(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Pc(e, t, n) {
-	let r = ic(n, e);
-	for (let { nodeIndex: n } of r) if (Bs(Y(t), n, e.length)) return n;
+function Fc(e, t, n) {
+	let r = ac(n, e);
+	for (let { nodeIndex: n } of r) if (Vs(J(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Fc(e, t, n, r) {
-	let i = ic(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Bs(Y(t), a, e.length)) return {
+function Ic(e, t, n, r) {
+	let i = ac(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Vs(J(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -5322,38 +5322,38 @@ function Fc(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Ic = R([U(ms), Bi(Ec)], (e) => [e.proposals, e.path]), Lc = N([W(hs), Vi(Dc)], (e, t) => ({
+var Lc = R([H(hs), Vi(Dc)], (e) => [e.proposals, e.path]), Rc = N([U(gs), Hi(Oc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Rc = {
+})), zc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, zc = L(wi, (e) => Rc[e]), Bc = P(Ti, Hi(Rc)), Vc = {
+}, Bc = L(wi, (e) => zc[e]), Vc = P(Ti, Ui(zc)), Hc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Hc = (e) => L(z, (e) => Vc[e])(e), Uc = P(Ei, Hi(Vc)), Wc = {
+}, Uc = (e) => L(Ei, (e) => Hc[e])(e), Wc = P(Di, Ui(Hc)), Gc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Gc = L(wi, (e) => Wc[e]), Kc = P(Ti, Hi(Wc)), qc = (e) => {
+}, Kc = L(wi, (e) => Gc[e]), qc = P(Ti, Ui(Gc)), Jc = (e) => {
 	switch (e.senderType) {
-		case "member": return R([Gc, B], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return R([Gc, B], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return R([Kc, z], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return R([Kc, z], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Gc(e.senderType);
+		case "new_member_commit": return Kc(e.senderType);
 	}
-}, Jc = F(Kc, (e) => {
+}, Yc = F(qc, (e) => {
 	switch (e) {
-		case "member": return M(Di, (t) => ({
+		case "member": return M(Oi, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return M(Di, (t) => ({
+		case "external": return M(Oi, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -5361,12 +5361,12 @@ var Ic = R([U(ms), Bi(Ec)], (e) => [e.proposals, e.path]), Lc = N([W(hs), Vi(Dc)
 		case "new_member_commit": return M(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Yc(e) {
+function Xc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Xc = R([
-	B,
-	B,
+var Zc = R([
+	z,
+	z,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -5374,50 +5374,50 @@ var Xc = R([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Zc = R([
-	V,
-	Oi,
-	zc
+]), Qc = R([
+	B,
+	ki,
+	Bc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function Qc(e, t) {
+function $c(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function $c(e, t, n) {
-	let r = Qc(e, n), i = e.hpke.keyLength;
-	return await uo(t, "key", r, i, e.kdf);
-}
 async function el(e, t, n) {
-	let r = Qc(e, n), i = e.hpke.nonceLength;
-	return await uo(t, "nonce", r, i, e.kdf);
+	let r = $c(e, n), i = e.hpke.keyLength;
+	return await fo(t, "key", r, i, e.kdf);
+}
+async function tl(e, t, n) {
+	let r = $c(e, n), i = e.hpke.nonceLength;
+	return await fo(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var tl = R([zc, V], (e) => [e.contentType, e.applicationData]), nl = R([zc, $o], (e) => [e.contentType, e.proposal]), rl = R([zc, Ic], (e) => [e.contentType, e.commit]), il = (e) => {
+var nl = R([Bc, B], (e) => [e.contentType, e.applicationData]), rl = R([Bc, es], (e) => [e.contentType, e.proposal]), il = R([Bc, Lc], (e) => [e.contentType, e.commit]), al = (e) => {
 	switch (e.contentType) {
-		case "application": return tl(e);
-		case "proposal": return nl(e);
-		case "commit": return rl(e);
+		case "application": return nl(e);
+		case "proposal": return rl(e);
+		case "commit": return il(e);
 	}
-}, al = M(H, (e) => ({
+}, ol = M(V, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), ol = M(cs, (e) => ({
+})), sl = M(ls, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), sl = M(Lc, (e) => ({
+})), cl = M(Rc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), cl = F(Bc, (e) => {
+})), ll = F(Vc, (e) => {
 	switch (e) {
-		case "application": return al;
-		case "proposal": return ol;
-		case "commit": return sl;
+		case "application": return ol;
+		case "proposal": return sl;
+		case "commit": return cl;
 	}
 });
-function ll(e, t, n) {
+function ul(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5426,38 +5426,38 @@ function ll(e, t, n) {
 		context: n
 	};
 }
-var ul = R([
-	V,
-	Oi,
-	qc,
-	V,
-	il
+var dl = R([
+	B,
+	ki,
+	Jc,
+	B,
+	al
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), dl = N([
-	H,
-	ki,
-	Jc,
-	H,
-	cl
+]), fl = N([
+	V,
+	Ai,
+	Yc,
+	V,
+	ll
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), fl = R([
-	ua,
-	Hc,
-	ul,
+})), pl = R([
+	da,
+	Uc,
+	dl,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return vs(e.context);
+			case "new_member_commit": return ys(e.context);
 			case "external":
 			case "new_member_proposal": return Ci;
 		}
@@ -5467,42 +5467,42 @@ var ul = R([
 	e.wireformat,
 	e.content,
 	e
-]), pl = (e) => {
+]), ml = (e) => {
 	switch (e.contentType) {
-		case "commit": return ml(e);
+		case "commit": return hl(e);
 		case "application":
 		case "proposal": return Ci;
 	}
-}, ml = L(V, (e) => e.confirmationTag), hl = R([V, pl], (e) => [e.signature, e]), gl = M(H, (e) => ({
+}, hl = L(B, (e) => e.confirmationTag), gl = R([B, ml], (e) => [e.signature, e]), _l = M(V, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function _l(e) {
+function vl(e) {
 	switch (e) {
-		case "commit": return N([H, gl], (e, t) => ({
+		case "commit": return N([V, _l], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return M(H, (t) => ({
+		case "proposal": return M(V, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function vl(e, t, n, r, i, a) {
-	return ca(e, "FramedContentTBS", I(fl)(ll(n, t, i)), r.signature, a);
-}
-function yl(e, t, n) {
-	return sa(e, "FramedContentTBS", I(fl)(t), n);
+async function yl(e, t, n, r, i, a) {
+	return la(e, "FramedContentTBS", I(pl)(ul(n, t, i)), r.signature, a);
 }
 function bl(e, t, n) {
+	return ca(e, "FramedContentTBS", I(pl)(t), n);
+}
+function xl(e, t, n) {
 	return n.mac(e, t);
 }
-function xl(e, t, n, r) {
+function Sl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Sl(e, t, n, r, i, a, o) {
+async function Cl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5516,107 +5516,107 @@ async function Sl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await yl(a, s, o);
+	}, c = await bl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Cl = R([
-	Hc,
-	ul,
-	hl
+var wl = R([
+	Uc,
+	dl,
+	gl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-F(dl, (e) => M(_l(e.contentType), (t) => ({
+F(fl, (e) => M(vl(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var wl = R([fl, hl], (e) => [e.contentTbs, e.auth]);
-function Tl(e, t, n) {
-	return n.mac(e, I(wl)(t));
+var Tl = R([pl, gl], (e) => [e.contentTbs, e.auth]);
+function El(e, t, n) {
+	return n.mac(e, I(Tl)(t));
 }
-function El(e, t, n, r) {
-	return r.verifyMac(e, n, I(wl)(t));
+function Dl(e, t, n, r) {
+	return r.verifyMac(e, n, I(Tl)(t));
 }
-function Dl(e, t) {
-	return Ri("MLS 1.0 Proposal Reference", I(Cl)(e), t);
+function Ol(e, t) {
+	return zi("MLS 1.0 Proposal Reference", I(wl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Ol = R([
-	vs,
-	U(ea),
-	V,
-	B
+var kl = R([
+	ys,
+	H(ta),
+	B,
+	z
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), kl = N([
-	ys,
-	W(ta),
-	H,
-	Di
+]), Al = N([
+	bs,
+	U(na),
+	V,
+	Oi
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Al = R([Ol, V], (e) => [e, e.signature]), jl = N([kl, H], (e, t) => ({
+})), jl = R([kl, B], (e) => [e, e.signature]), Ml = N([Al, V], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Ml(e) {
+function Nl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Js(t.extensionData, 0);
+		let e = Ys(t.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Nl(e, t, n) {
-	let r = await sa(t, "GroupInfoTBS", I(Ol)(e), n);
+async function Pl(e, t, n) {
+	let r = await ca(t, "GroupInfoTBS", I(kl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Pl(e, t, n) {
-	return ca(t, "GroupInfoTBS", I(Ol)(e), e.signature, n);
+function Fl(e, t, n) {
+	return la(t, "GroupInfoTBS", I(kl)(e), e.signature, n);
 }
-async function Fl(e, t, n, r) {
-	let i = await K(await bs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Il(e, t, n, r) {
+	let i = await G(await xs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Il(e, t, n) {
-	return K(await n.extract(e, t), "welcome", n);
+async function Ll(e, t, n) {
+	return G(await n.extract(e, t), "welcome", n);
 }
-async function Ll(e, t, n, r, i) {
-	return uo(await K(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Rl(e, t, n, r, i) {
+	return fo(await G(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Rl(e, t, n, r) {
-	let i = await bs(n, e, r, t), a = await K(i, "encryption", r);
-	return [await zl(i, r), a];
+async function zl(e, t, n, r) {
+	let i = await xs(n, e, r, t), a = await G(i, "encryption", r);
+	return [await Bl(i, r), a];
 }
-async function zl(e, t) {
+async function Bl(e, t) {
 	return {
-		initSecret: await K(e, "init", t),
-		senderDataSecret: await K(e, "sender data", t),
-		exporterSecret: await K(e, "exporter", t),
-		externalSecret: await K(e, "external", t),
-		confirmationKey: await K(e, "confirm", t),
-		membershipKey: await K(e, "membership", t),
-		resumptionPsk: await K(e, "resumption", t),
-		epochAuthenticator: await K(e, "authentication", t)
+		initSecret: await G(e, "init", t),
+		senderDataSecret: await G(e, "sender data", t),
+		exporterSecret: await G(e, "exporter", t),
+		externalSecret: await G(e, "external", t),
+		confirmationKey: await G(e, "confirm", t),
+		membershipKey: await G(e, "membership", t),
+		resumptionPsk: await G(e, "resumption", t),
+		epochAuthenticator: await G(e, "authentication", t)
 	};
 }
-async function Bl(e, t, n, r, i) {
-	let a = await xs(n, e, t, i), o = await Il(a, r, i), [s, c] = await Rl(a, r, n, i);
+async function Vl(e, t, n, r, i) {
+	let a = await Ss(n, e, t, i), o = await Ll(a, r, i), [s, c] = await zl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5625,27 +5625,27 @@ async function Bl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Vl = R([
-	V,
+var Hl = R([
 	B,
-	Pi(B, V)
+	z,
+	Fi(z, B)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Hl = N([
-	H,
-	Di,
-	Fi(Di, H)
+]), Ul = N([
+	V,
+	Oi,
+	Ii(Oi, V)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Ul = R([Vl, Vl], (e) => [e.handshake, e.application]), Wl = N([Hl, Hl], (e, t) => ({
+})), Wl = R([Hl, Hl], (e) => [e.handshake, e.application]), Gl = N([Ul, Ul], (e, t) => ({
 	handshake: e,
 	application: t
-})), Gl = U(Ul), Kl = W(Wl);
-function ql(e) {
+})), Kl = H(Wl), ql = U(Gl);
+function Jl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5654,54 +5654,54 @@ function ql(e) {
 	}
 	return t;
 }
-function Jl(e, t, n) {
-	let r = Array(js(e)), i = Ns(e);
-	return r[i] = t, Xl(r, i, n);
+function Yl(e, t, n) {
+	let r = Array(Ms(e)), i = Ps(e);
+	return r[i] = t, Zl(r, i, n);
 }
-async function Yl(e, t, n) {
-	let r = await Jl(e, t, n);
+async function Xl(e, t, n) {
+	let r = await Yl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await au(e, "application", n);
+		let t = await ou(e, "application", n);
 		return {
-			handshake: await au(e, "handshake", n),
+			handshake: await ou(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Xl(e, t, n) {
-	if (ks(t)) return e;
-	let r = Ps(t), i = Fs(t), a = e[t];
-	if (a === void 0) throw new A("Bad node index for secret tree");
-	let o = await uo(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await uo(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Xl(await Xl(e, r, n), i, n);
-}
 async function Zl(e, t, n) {
-	return await fo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+	if (As(t)) return e;
+	let r = Fs(t), i = Is(t), a = e[t];
+	if (a === void 0) throw new A("Bad node index for secret tree");
+	let o = await fo(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await fo(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, Zl(await Zl(e, r, n), i, n);
 }
 async function Ql(e, t, n) {
-	return await fo(e, "key", t, n.hpke.keyLength, n.kdf);
+	return await po(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function $l(e, t, n, r) {
-	let i = await Zl(e, t, r);
+async function $l(e, t, n) {
+	return await po(e, "key", t, n.hpke.keyLength, n.kdf);
+}
+async function eu(e, t, n, r) {
+	let i = await Ql(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function eu(e, t, n, r) {
+async function tu(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new A("Bad node index for secret tree");
-	return tu(i, t, iu(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return nu(i, t, au(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function tu(e, t, n, r, i, a, o, s) {
-	let c = await fo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function nu(e, t, n, r, i, a, o, s) {
+	let c = await po(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await nu(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await ru(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function nu(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await ru(n, r, i, c), f = o === "application" ? {
+async function ru(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await iu(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5721,126 +5721,126 @@ async function nu(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function ru(e, t, n, r) {
-	let i = await Ql(e, t, r);
+async function iu(e, t, n, r) {
+	let i = await $l(e, t, r);
 	return {
-		nonce: await $l(e, t, n, r),
+		nonce: await eu(e, t, n, r),
 		key: i
 	};
 }
-function iu(e, t) {
+function au(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function au(e, t, n) {
+async function ou(e, t, n) {
 	return {
-		secret: await uo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await fo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var ou = R([
-	Hc,
-	ul,
-	V
+var su = R([
+	Uc,
+	dl,
+	B
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function su(e, t, n) {
-	let [r, i] = ou(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function cu(e, t, n) {
+	let [r, i] = su(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function cu(e, t, n) {
-	let [r, i] = V(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function lu(e, t, n) {
+	let [r, i] = B(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var lu = R([
-	V,
-	Bi(V),
-	U(wo)
+var uu = R([
+	B,
+	Vi(B),
+	H(To)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), uu = N([
-	H,
-	Vi(H),
-	W(To)
+]), du = N([
+	V,
+	Hi(V),
+	U(Eo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), du = R([V, Sc], (e) => [e.newMember, e.encryptedGroupSecrets]), fu = N([H, Cc], (e, t) => ({
+})), fu = R([B, Cc], (e) => [e.newMember, e.encryptedGroupSecrets]), pu = N([V, wc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), pu = R([
-	qi,
-	U(du),
-	V
+})), mu = R([
+	Ji,
+	H(fu),
+	B
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), mu = N([
-	Ji,
-	W(fu),
-	H
+]), hu = N([
+	Yi,
+	U(pu),
+	V
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function hu(e, t) {
-	return uo(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function gu(e, t) {
-	return uo(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return fo(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function _u(e, t, n) {
-	let r = await gu(t, n), i = await hu(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, I(Al)(e));
+function _u(e, t) {
+	return fo(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function vu(e, t, n, r) {
-	let i = await Il(t, n, r.kdf), a = await gu(i, r), o = await hu(i, r);
-	return jl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function vu(e, t, n) {
+	let r = await _u(t, n), i = await gu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, I(jl)(e));
 }
-function yu(e, t, n, r) {
-	return gs(e, "Welcome", t, I(lu)(n), r);
+async function yu(e, t, n, r) {
+	let i = await Ll(t, n, r.kdf), a = await _u(i, r), o = await gu(i, r);
+	return Ml(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function bu(e, t, n, r) {
-	let i = n.secrets.find((e) => G(e.newMember, t));
+function bu(e, t, n, r) {
+	return _s(e, "Welcome", t, I(uu)(n), r);
+}
+async function xu(e, t, n, r) {
+	let i = n.secrets.find((e) => W(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return uu(await _s(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return du(await vs(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function xu(e) {
+function Su(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Su(e, t, n, r) {
-	let i = Ns(X(e.length)), a = (await Cu(e, t, n, r))[i];
-	if (a === void 0) throw new A("Could not find secret for root");
-	return K(a, "path", r);
-}
 async function Cu(e, t, n, r) {
-	let i = Ns(X(e.length)), a = t, o = { [t]: n };
+	let i = Ps(Y(e.length)), a = (await wu(e, t, n, r))[i];
+	if (a === void 0) throw new A("Could not find secret for root");
+	return G(a, "path", r);
+}
+async function wu(e, t, n, r) {
+	let i = Ps(Y(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = sc(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await K(o[a], "path", r), a = t;
+		let t = cc(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await G(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Pi(B, V), Fi(Di, H);
-function wu(e, t) {
+Fi(z, B), Ii(Oi, V);
+function Tu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5849,18 +5849,18 @@ function wu(e, t) {
 		}
 	};
 }
-function Tu(e, t) {
+function Eu(e, t) {
 	return {
 		...e,
 		privateKeys: {
 			...e.privateKeys,
-			[Y(J(e.leafIndex))]: t
+			[J(q(e.leafIndex))]: t
 		}
 	};
 }
-async function Eu(e, t, n) {
+async function Du(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await K(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await G(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -5869,12 +5869,12 @@ async function Eu(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Du = R([$o, Bi(B)], (e) => [e.proposal, e.senderLeafIndex]), Ou = N([cs, Vi(Di)], (e, t) => ({
+var Ou = R([es, Vi(z)], (e) => [e.proposal, e.senderLeafIndex]), ku = N([ls, Hi(Oi)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Mi(Du), Ni(Ou);
-function ku(e, t, n, r) {
+Ni(Ou), Pi(ku);
+function Au(e, t, n, r) {
 	let i = Rn(e);
 	return {
 		...t,
@@ -5885,65 +5885,65 @@ function ku(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Au = { findPsk(e) {} };
-async function ju(e, t, n, r) {
+var ju = { findPsk(e) {} };
+async function Mu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await Do(o, i, c, a, e.length, n), [...s, i]];
+		return [await Oo(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Mu(e, t, n) {
+function Nu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Nu = N([
-	W(Ei),
-	W(Ei),
-	W(ma)
+var Pu = N([
+	U(Di),
+	U(Di),
+	U(ha)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Pu = { async validateCredential(e, t) {
+})), Fu = { async validateCredential(e, t) {
 	return !0;
-} }, Fu = {
+} }, Iu = {
 	compareKeyPackages(e, t) {
-		return G(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return G(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Iu = {
+}, Lu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Lu = {
+}, Ru = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Ru = {
+}, zu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function zu(e, t) {
+function Bu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Bu = {
-	keyRetentionConfig: Iu,
-	lifetimeConfig: Lu,
-	keyPackageEqualityConfig: Fu,
-	paddingConfig: Ru,
-	authService: Pu
-}, Vu = N([H, Ca], (e, t) => ({
+var Vu = {
+	keyRetentionConfig: Lu,
+	lifetimeConfig: Ru,
+	keyPackageEqualityConfig: Iu,
+	paddingConfig: zu,
+	authService: Fu
+}, Hu = N([V, wa], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-F(M(H, (e) => new TextDecoder().decode(e)), (e) => {
+F(M(V, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
 		case "active": return bi({ kind: "active" });
-		case "suspendedPendingReinit": return M(Bo, (e) => ({
+		case "suspendedPendingReinit": return M(Vo, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
@@ -5951,24 +5951,24 @@ F(M(H, (e) => new TextDecoder().decode(e)), (e) => {
 		default: return xi();
 	}
 });
-var Hu = R([
-	V,
-	Gl,
-	qs,
-	V,
-	vs
+var Uu = R([
+	B,
+	Kl,
+	Js,
+	B,
+	ys
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Uu = N([
-	H,
-	Kl,
-	Js,
-	H,
-	ys
+]), Wu = N([
+	V,
+	ql,
+	Ys,
+	V,
+	bs
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5976,12 +5976,12 @@ var Hu = R([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ii(Hu), Li(Uu), Ii(Hu);
-function Wu(e) {
+Li(Uu), Ri(Wu), Li(Uu);
+function Gu(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qn("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new qn("Cannot send messages after being removed from group");
 }
-var Gu = {
+var Ku = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5990,61 +5990,61 @@ var Gu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Ku(e) {
+function qu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function qu(e, t, n, r, i, a) {
+async function Ju(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== As(q(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => ia(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => G(I(wo)(t.proposal.psk.preSharedKeyId), I(wo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== js(K(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => aa(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => W(I(To)(t.proposal.psk.preSharedKeyId), I(To)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Ku(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = qu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Nu(s.extensionData, 0);
+		let t = Pu(s.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Yu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Yu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Xu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Xu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Ju(o, i);
+	return await Yu(o, i);
 }
-async function Ju(e, t) {
+async function Yu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Vu(e.extensionData, 0);
+		let n = Hu(e.extensionData, 0);
 		if (n === void 0) return new k("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Yu(e, t) {
+function Xu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Xu(e, t, n, r, i, a) {
+async function Zu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = q(i);
+		let u = K(i);
 		if (l?.nodeType === "leaf") {
-			if (!ks(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!As(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = Rn(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = Rn(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await ed(l.leaf, t, !1, n, r, a.signature) : await Zu(l.leaf, As(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await td(l.leaf, t, !1, n, r, a.signature) : await Qu(l.leaf, js(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (ks(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (As(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = Rn(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = J(t), r = Rs(Y(n), X(e.length));
-				if (e[Y(n)]?.nodeType !== "leaf" || !r.includes(q(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(q(i)))) {
+				let n = q(t), r = zs(J(n), Y(e.length));
+				if (e[J(n)]?.nodeType !== "leaf" || !r.includes(K(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(K(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
 						if (r.nodeType !== "parent") return new A("Expected parent node");
@@ -6057,37 +6057,37 @@ async function Xu(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await vc(e, a.hash)) return new Jn("Unable to verify parent hash");
-	if (!G(i, await mc(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await yc(e, a.hash)) return new Jn("Unable to verify parent hash");
+	if (!W(i, await hc(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Zu(e, t, n, r, i) {
-	if (!await eo(e, n.groupId, t, i)) return new Jn("Could not verify leaf node signature");
-	let a = await $u(e, n, r);
+async function Qu(e, t, n, r, i) {
+	if (!await to(e, n.groupId, t, i)) return new Jn("Could not verify leaf node signature");
+	let a = await ed(e, n, r);
 	if (a !== void 0) return a;
 }
-function Qu(e) {
+function $u(e) {
 	if (e !== void 0) throw e;
 }
-async function $u(e, t, n) {
+async function ed(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Nu(r.extensionData, 0);
+		let t = Pu(r.extensionData, 0);
 		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!Yu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Xu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!ia(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!aa(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function ed(e, t, n, r, i, a) {
-	if (!await to(e, a)) return new Jn("Could not verify leaf node signature");
+async function td(e, t, n, r, i, a) {
+	if (!await no(e, a)) return new Jn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await $u(e, t, i);
+	let o = await ed(e, t, i);
 	if (o !== void 0) return o;
 }
-async function td(e, t, n) {
+async function nd(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -6095,7 +6095,7 @@ async function td(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = Rn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== As(q(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== js(K(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = Rn(o.parent.hpkePublicKey);
@@ -6103,29 +6103,29 @@ async function td(e, t, n) {
 		r.add(e);
 	}
 }
-async function nd(e, t, n, r, i, a, o) {
+async function rd(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await td(n, e.leafNode);
+	let s = await nd(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await ed(e.leafNode, t, r, i, a, o);
+	let c = await td(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await so(e, o)) return new Jn("Invalid keypackage signature");
-	if (G(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await co(e, o)) return new Jn("Invalid keypackage signature");
+	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function rd(e, t, n) {
+function id(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (la[t.version] < la[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (ua[t.version] < ua[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function id(e) {
+function ad(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function ad(e, t) {
-	if (t[Y(J(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
+function od(e, t) {
+	if (t[J(q(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function od(e, t, n, r, i, a) {
+async function sd(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -6141,10 +6141,10 @@ async function od(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Gu), c = new Uint8Array(a.kdf.size);
+	}, Ku), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		Qu(id(s));
-		let t = s.remove.reduce((e, { proposal: t }) => ec(e, J(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await ju(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		$u(ad(s));
+		let t = s.remove.reduce((e, { proposal: t }) => tc(e, q(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Mu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6152,8 +6152,8 @@ async function od(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await fd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: As(Xs(t))
+				externalInitSecret: await pd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: js(Zs(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6162,7 +6162,7 @@ async function od(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return Qu(rd(o, t, e.groupContext)), {
+			return $u(id(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6175,8 +6175,8 @@ async function od(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		Qu(await qu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Ku(s.group_context_extensions), [l, u] = await pd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await ju(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[Y(J(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		$u(await Ju(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = qu(s.group_context_extensions), [l, u] = await md(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Mu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[J(q(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6192,14 +6192,14 @@ async function od(e, t, n, r, i, a) {
 		};
 	}
 }
-function sd(e, t) {
+function cd(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[Rn(n.pskId)];
-		if (e !== void 0 && G(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function cd(e, t, n, r, i, a, o) {
-	let s = await su(await cu(e.confirmedTranscriptHash, a, o), {
+async function ld(e, t, n, r, i, a, o) {
+	let s = await cu(await lu(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6211,46 +6211,46 @@ async function cd(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function ld(e, t, n, r, i, a, o, s = Bu) {
-	return (await ud(e, t, n, r, i, a, o, s))[0];
+async function ud(e, t, n, r, i, a, o, s = Vu) {
+	return (await dd(e, t, n, r, i, a, o, s))[0];
 }
-async function ud(e, t, n, r, i, a, o, s = Bu) {
-	let c = await co(t, i.hash), l = await bu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function dd(e, t, n, r, i, a, o, s = Vu) {
+	let c = await lo(t, i.hash), l = await xu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await ju(l.psks, r, i, u), p = await vu(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Mu(l.psks, r, i, u), p = await yu(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new k("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
 		if (o === void 0) throw new O("No prior state passed for resumption");
 		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
-		if (!G(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
+		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
 		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
 			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
-			if (!G(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
+			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!ra(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!ia(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!ia(p.groupContext.extensions, t.leafNode.capabilities)) throw new qn("client does not support every extension in the GroupContext");
-	let h = Ml(p) ?? a;
+	if (!aa(p.groupContext.extensions, t.leafNode.capabilities)) throw new qn("client does not support every extension in the GroupContext");
+	let h = Nl(p) ?? a;
 	if (h === void 0) throw new qn("No RatchetTree passed and no ratchet_tree extension");
-	let g = h[Y(J(p.signer))];
+	let g = h[J(q(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Pl(p, g.leaf.signaturePublicKey, i.signature)) throw new Jn("Could not verify groupInfo signature");
+	if (!await Fl(p, g.leaf.signaturePublicKey, i.signature)) throw new Jn("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	Qu(await Xu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = cc(h, t.leafNode);
+	$u(await Zu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = lc(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
-		privateKeys: { [Y(ee)]: n.hpkePrivateKey }
-	}, ne = Pc(h, ee, J(p.signer)), re = l.pathSecret === void 0 ? te : wu(await Eu(await Cu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Rl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Fl(p, l.joinerSecret, d, i)) throw new Jn("Could not verify confirmation tag");
-	let oe = await Yl(X(h.length), ae, i.kdf);
+		privateKeys: { [J(ee)]: n.hpkePrivateKey }
+	}, ne = Fc(h, ee, q(p.signer)), re = l.pathSecret === void 0 ? te : Tu(await Du(await wu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await zl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Il(p, l.joinerSecret, d, i)) throw new Jn("Could not verify confirmation tag");
+	let oe = await Xl(Y(h.length), ae, i.kdf);
 	return Vn(ae), Vn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -6265,7 +6265,7 @@ async function ud(e, t, n, r, i, a, o, s = Bu) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function dd(e, t, n, r, i, a = Bu) {
+async function fd(e, t, n, r, i, a = Vu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6276,13 +6276,13 @@ async function dd(e, t, n, r, i, a = Bu) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await mc(o, i.hash),
+		treeHash: await hc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	Qu(await Ju(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await zl(u, i.kdf), f = await bl(d.confirmationKey, c, i.hash), p = await Yl(1, await K(u, "encryption", i.kdf), i.kdf);
+	$u(await Yu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Bl(u, i.kdf), f = await xl(d.confirmationKey, c, i.hash), p = await Xl(1, await G(u, "encryption", i.kdf), i.kdf);
 	return Vn(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -6297,53 +6297,53 @@ async function dd(e, t, n, r, i, a = Bu) {
 		clientConfig: a
 	};
 }
-async function fd(e, t, n) {
+async function pd(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function pd(e, t, n, r, i, a, o) {
+async function md(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new A("No sender index found for update proposal");
-		return Qu(await Zu(a.update.leafNode, r, n, i, o)), Qu(await td(e, a.update.leafNode, r)), $s(await t, a.update.leafNode, J(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (Qu(ad(n.remove, e)), ec(t, J(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		Qu(await nd(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = Qs(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [As(d), s.add.keyPackage]]];
+		return $u(await Qu(a.update.leafNode, r, n, i, o)), $u(await nd(e, a.update.leafNode, r)), ec(await t, a.update.leafNode, q(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => ($u(od(n.remove, e)), tc(t, q(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		$u(await rd(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = $s(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [js(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function md(e, t, n, r) {
-	let i = await Dl(t, r);
+async function hd(e, t, n, r) {
+	let i = await Ol(t, r);
 	return {
 		...e,
-		unappliedProposals: ku(i, e.unappliedProposals, n, Yc(t.content.sender))
+		unappliedProposals: Au(i, e.unappliedProposals, n, Xc(t.content.sender))
 	};
 }
-function hd(e) {
-	let t = Mu(e.historicalReceiverData, e.groupContext.epoch, {
+function gd(e) {
+	let t = Nu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? gd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? _d(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function gd(e, t) {
+function _d(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...ql(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Jl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var _d = R([
-	V,
-	Oi,
-	zc,
-	V,
-	V,
-	V
+var vd = R([
+	B,
+	ki,
+	Bc,
+	B,
+	B,
+	B
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -6351,13 +6351,13 @@ var _d = R([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), vd = N([
-	H,
-	ki,
-	Bc,
-	H,
-	H,
-	H
+]), yd = N([
+	V,
+	Ai,
+	Vc,
+	V,
+	V,
+	V
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -6365,50 +6365,50 @@ var _d = R([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), yd = R([
-	V,
-	Oi,
-	zc,
-	V
+})), bd = R([
+	B,
+	ki,
+	Bc,
+	B
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType,
 	e.authenticatedData
 ]);
-function bd(e) {
+function xd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return Cd(R([V, hl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return Cd(R([$o, hl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return Cd(R([Ic, hl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return wd(R([B, gl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return wd(R([es, gl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return wd(R([Lc, gl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function xd(e) {
-	return I(bd(e));
+function Sd(e) {
+	return I(xd(e));
 }
-async function Sd(e, t, n, r, i) {
-	let a = await $c(i, e, r), o = await el(i, e, r);
-	return await i.hpke.encryptAead(a, o, I(Zc)(n), I(Xc)(t));
+async function Cd(e, t, n, r, i) {
+	let a = await el(i, e, r), o = await tl(i, e, r);
+	return await i.hpke.encryptAead(a, o, I(Qc)(n), I(Zc)(t));
 }
-function Cd(e, t) {
+function wd(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + zu(r, t), (e, t) => {
+		return [r + Bu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function wd(e, t, n, r, i, a, o, s) {
-	if (r[Y(J(a))] === void 0) throw new A("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await eu(r, Y(J(a)), i.contentType, s), m = {
+async function Td(e, t, n, r, i, a, o, s) {
+	if (r[J(q(a))] === void 0) throw new A("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await tu(r, J(q(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, I(yd)(m), xd(o)(i)), g = await Sd(e, {
+	}, h = await s.hpke.encryptAead(f, d, I(bd)(m), Sd(o)(i)), g = await Cd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6431,17 +6431,17 @@ async function wd(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var Td = (e) => {
+var Ed = (e) => {
 	switch (e.senderType) {
-		case "member": return V(e.membershipTag);
+		case "member": return B(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
 		case "new_member_commit": return Ci;
 	}
 };
-function Ed(e) {
+function Dd(e) {
 	switch (e) {
-		case "member": return M(H, (t) => ({
+		case "member": return M(V, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
@@ -6450,24 +6450,24 @@ function Ed(e) {
 		case "new_member_commit": return bi({ senderType: e });
 	}
 }
-var Dd = R([
-	ul,
-	hl,
-	Td
+var Od = R([
+	dl,
+	gl,
+	Ed
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), Od = F(dl, (e) => N([_l(e.contentType), Ed(e.sender.senderType)], (t, n) => ({
+]), kd = F(fl, (e) => N([vl(e.contentType), Dd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function kd(e, t, n) {
+function Ad(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return lc(e, J(n.sender.leafIndex));
+		case "member": return uc(e, q(n.sender.leafIndex));
 		case "external": {
-			let e = Ad(t.extensions, n.sender.senderIndex);
+			let e = jd(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -6481,20 +6481,20 @@ function kd(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Ad(e, t) {
+function jd(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Vu(n.extensionData, 0);
+		let e = Hu(n.extensionData, 0);
 		if (e === void 0) throw new k("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function jd(e, t, n, r) {
+async function Md(e, t, n, r) {
 	if (n.content.contentType === "application") throw new qn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Tl(e, {
-			contentTbs: ll(n.content, "mls_public_message", t),
+		let i = await El(e, {
+			contentTbs: ul(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6510,13 +6510,13 @@ async function jd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Md(e, t, n, r, i, a) {
+async function Nd(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new qn("Can't make an application message public");
-	if (r.senderType === "member" && !await El(e, {
-		contentTbs: ll(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await Dl(e, {
+		contentTbs: ul(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new Jn("Could not verify membership");
-	if (!await vl(a === void 0 ? kd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jn("Signature invalid");
+	if (!await yl(a === void 0 ? Ad(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6524,12 +6524,12 @@ async function Md(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Nd(e, t) {
-	let { state: n, pskIndex: r = sd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Wu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Pd(n, o), f = await od(n, d, J(n.privatePath.leafIndex), r, !0, i);
+async function Pd(e, t) {
+	let { state: n, pskIndex: r = cd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Gu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Fd(n, o), f = await sd(n, d, q(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new qn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => Y(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Oc(f.tree, J(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => J(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await kc(f.tree, q(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6537,23 +6537,23 @@ async function Nd(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = wu(te === void 0 ? n.privatePath : Tu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Eu(xu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Su(h, q(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await Sl(n.groupContext, u, {
+	}, ie = Tu(te === void 0 ? n.privatePath : Eu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Du(Su(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Cu(h, K(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await Cl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await cd(re, u, ce, se, await mc(h, i.hash), n.confirmationTag, i.hash), ue = await Bl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await bl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await zd(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await ld(re, u, ce, se, await hc(h, i.hash), n.confirmationTag, i.hash), ue = await Vl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await xl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Bd(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), he = await Fd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), he = await Id(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = hd(n), ye = {
+	}, [_e, ve] = gd(n), ye = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Yl(X(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Xl(Y(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -6574,7 +6574,7 @@ async function Nd(e, t) {
 		]
 	};
 }
-function Pd(e, t) {
+function Fd(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: zn(e)
@@ -6584,44 +6584,44 @@ function Pd(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function Fd(e, t, n, r, i, a, o, s, c, l) {
-	let u = await _u(e ? await Rd(t, n, r, i, l, a) : await Ld(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Id(i, e, r, c, a, t, u, o, s))) : [];
+async function Id(e, t, n, r, i, a, o, s, c, l) {
+	let u = await vu(e ? await zd(t, n, r, i, l, a) : await Rd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Ld(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Id(e, t, n, r, i, a, o, s, c) {
-	let l = Pc(e, t, J(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await yu(await i.hpke.importPublicKey(a.initKey), o, {
+async function Ld(e, t, n, r, i, a, o, s, c) {
+	let l = Fc(e, t, q(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await bu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await co(a, i.hash),
+		newMember: await lo(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Ld(e, t, n, r, i) {
-	return Nl({
+async function Rd(e, t, n, r, i) {
+	return Pl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Rd(e, t, n, r, i, a) {
-	let o = I(qs)(r);
-	return await Ld(e, t, n, [...i, {
+async function zd(e, t, n, r, i, a) {
+	let o = I(Js)(r);
+	return await Rd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function zd(e, t, n, r, i, a) {
+async function Bd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6631,13 +6631,13 @@ async function zd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await jd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await Md(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await wd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await Td(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6652,67 +6652,67 @@ async function zd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Bd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Fc(e, J(t.leafIndex), n, i);
-	for (let [e, n] of Vd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Vd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Ic(e, q(t.leafIndex), n, i);
+	for (let [e, n] of Hd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await _s(i, "UpdatePathNode", I(vs)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await vs(i, "UpdatePathNode", I(ys)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new A("No overlap between provided private keys and update path");
 }
-function Vd(e, t) {
+function Hd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Hd = R([Hc, Dd], (e) => [e.wireformat, e.publicMessage]), Ud = R([Hc, pu], (e) => [e.wireformat, e.welcome]), Wd = R([Hc, _d], (e) => [e.wireformat, e.privateMessage]), Gd = R([Hc, Al], (e) => [e.wireformat, e.groupInfo]), Kd = R([Hc, io], (e) => [e.wireformat, e.keyPackage]), qd = (e) => {
+var Ud = R([Uc, Od], (e) => [e.wireformat, e.publicMessage]), Wd = R([Uc, mu], (e) => [e.wireformat, e.welcome]), Gd = R([Uc, vd], (e) => [e.wireformat, e.privateMessage]), Kd = R([Uc, jl], (e) => [e.wireformat, e.groupInfo]), qd = R([Uc, ao], (e) => [e.wireformat, e.keyPackage]), Jd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Hd(e);
-		case "mls_welcome": return Ud(e);
-		case "mls_private_message": return Wd(e);
-		case "mls_group_info": return Gd(e);
-		case "mls_key_package": return Kd(e);
+		case "mls_public_message": return Ud(e);
+		case "mls_welcome": return Wd(e);
+		case "mls_private_message": return Gd(e);
+		case "mls_group_info": return Kd(e);
+		case "mls_key_package": return qd(e);
 	}
-}, Jd = F(Uc, (e) => {
+}, Yd = F(Wc, (e) => {
 	switch (e) {
-		case "mls_public_message": return M(Od, (t) => ({
+		case "mls_public_message": return M(kd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return M(mu, (t) => ({
+		case "mls_welcome": return M(hu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return M(vd, (t) => ({
+		case "mls_private_message": return M(yd, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return M(jl, (t) => ({
+		case "mls_group_info": return M(Ml, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return M(ao, (t) => ({
+		case "mls_key_package": return M(oo, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Yd = I(R([ua, qd], (e) => [e.version, e])), Xd = N([da, Jd], (e, t) => ({
+}), Xd = I(R([da, Jd], (e) => [e.version, e])), Zd = N([fa, Yd], (e, t) => ({
 	...t,
 	version: e
-})), Zd = () => "accept";
+})), Qd = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function Qd(e, t, n, r, i = Zd) {
+async function $d(e, t, n, r, i = Qd) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await Md(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Nd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Yc(a.content.sender)
+				senderLeafIndex: Xc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6720,16 +6720,16 @@ async function Qd(e, t, n, r, i = Zd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await md(e, a, a.content.proposal, r.hash),
+			newState: await hd(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return $d(e, a, "mls_public_message", n, i, r);
+	return ef(e, a, "mls_public_message", n, i, r);
 }
-async function $d(e, t, n, r, i, a) {
+async function ef(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? J(t.content.sender.leafIndex) : void 0, s = await od(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? q(t.content.sender.leafIndex) : void 0, s = await sd(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6742,7 +6742,7 @@ async function $d(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		Qu(await Zu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), Qu(await td(s.tree, t.content.commit.path.leafNode, n));
+		$u(await Qu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), $u(await nd(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -6758,14 +6758,14 @@ async function $d(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await ef(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => Y(J(e[0]))) : [Ys(s.tree) ?? q(s.tree.length + 1)], a.kdf), p = await mc(f, a.hash);
+	} : e.groupContext, [u, d, f] = await tf(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => J(q(e[0]))) : [Xs(s.tree) ?? K(s.tree.length + 1)], a.kdf), p = await hc(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await cd(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Bl(h, d, m, s.pskSecret, a.kdf);
-	if (!await xl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jn("Could not verify confirmation tag");
-	let ee = await Yl(X(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await ld(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Vl(h, d, m, s.pskSecret, a.kdf);
+	if (!await Sl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jn("Could not verify confirmation tag");
+	let ee = await Xl(Y(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = hd(e);
+	}, [re, ie] = gd(e);
 	Vn(d), Vn(g.joinerSecret), Vn(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
@@ -6785,16 +6785,16 @@ async function $d(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function ef(e, t, n, r, i, a, o, s) {
+async function tf(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Nc(n, J(t.leafIndex), e, r.hash), [c, l] = await tf(s, i, J(t.leafIndex), {
+		let s = await Pc(n, q(t.leafIndex), e, r.hash), [c, l] = await nf(s, i, q(t.leafIndex), {
 			...a,
-			treeHash: await mc(s, r.hash),
+			treeHash: await hc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6804,9 +6804,9 @@ async function ef(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = Qs(n, e.leafNode), c = As(s), l = await Nc(t, c, e, r.hash, !0), [u, d] = await tf(l, i, c, {
+		let [t, s] = $s(n, e.leafNode), c = js(s), l = await Pc(t, c, e, r.hash, !0), [u, d] = await nf(l, i, c, {
 			...a,
-			treeHash: await mc(l, r.hash),
+			treeHash: await hc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6816,26 +6816,26 @@ async function ef(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function tf(e, t, n, r, i, a, o) {
-	let s = await Bd(e, t.privatePath, n, r, i, a, o), c = await Cu(e, q(s.nodeIndex), s.pathSecret, o.kdf), l = wu(t.privatePath, await Eu(c, t.privatePath.leafIndex, o)), u = c[Ns(X(e.length))];
+async function nf(e, t, n, r, i, a, o) {
+	let s = await Vd(e, t.privatePath, n, r, i, a, o), c = await wu(e, K(s.nodeIndex), s.pathSecret, o.kdf), l = Tu(t.privatePath, await Du(c, t.privatePath.leafIndex, o)), u = c[Ps(Y(e.length))];
 	if (u === void 0) throw new A("Could not find secret for root");
-	return [l, await K(u, "path", o.kdf)];
+	return [l, await G(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var nf = (e) => new Uint8Array(Yd(e));
-function rf(e, t) {
-	let [n, r] = Xd(e, 0) ?? [];
+var rf = (e) => new Uint8Array(Xd(e));
+function af(e, t) {
+	let [n, r] = Zd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function af({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function of({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var of = class e {
+var sf = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6850,14 +6850,14 @@ var of = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...af(e.leaf)
+			...of(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [Ue((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Ll(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Rl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6865,8 +6865,8 @@ var of = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: rf(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await Nd({
+			add: { keyPackage: af(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await Pd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6875,8 +6875,8 @@ var of = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: nf(i),
-			welcome: a ? nf({
+			commit: rf(i),
+			welcome: a ? rf({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6885,11 +6885,11 @@ var of = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = rf(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = af(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(r.epoch) !== this.epoch || !x(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await Qd(this.state, n, Au, this.suite);
+		let { newState: i } = await $d(this.state, n, ju, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
 		if (!s || !c || !x(s.credential, c.credential) || !x(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
@@ -6899,13 +6899,13 @@ var of = class e {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function sf(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await so(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function cf(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await co(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), af(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), of(e.leafNode);
 }
-async function cf(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await lo({
+async function lf(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await uo({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -6914,33 +6914,33 @@ async function cf(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, ka, [], t, e);
+	}, Aa, [], t, e);
 	return {
-		keyPackage: nf({
+		keyPackage: rf({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new of(await dd(t, r, i, [], e), e),
-		join: async (t) => new of(await ld(rf(t, "mls_welcome").welcome, r, i, Au, e), e),
-		renew: () => cf(e, t, n)
+		createGroup: async (t) => new sf(await fd(t, r, i, [], e), e),
+		join: async (t) => new sf(await ud(af(t, "mls_welcome").welcome, r, i, ju, e), e),
+		renew: () => lf(e, t, n)
 	};
 }
-async function lf() {
+async function uf() {
 	let e = await rr();
 	return {
-		newApplicant: async (t) => cf(e, await e.signature.keygen(), t),
-		inspect: async (t) => sf(rf(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => lf(e, await e.signature.keygen(), t),
+		inspect: async (t) => cf(af(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var uf;
-function df() {
-	return uf ??= ff().catch((e) => (_("e2ee unsupported", String(e)), uf = void 0, null)), uf;
+var df;
+function ff() {
+	return df ??= pf().catch((e) => (_("e2ee unsupported", String(e)), df = void 0, null)), df;
 }
-async function ff() {
+async function pf() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await lf();
+		let e = await uf();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
 	})(), hi()]);
 	if (!t) throw Error("no encoded transforms");
@@ -6950,36 +6950,36 @@ async function ff() {
 	};
 }
 // src/signaling.ts
-var pf = /* @__PURE__ */ new Map([
+var mf = /* @__PURE__ */ new Map([
 	[Ur.takenOver, "replaced"],
 	[Ur.violation, "refused"],
 	[Ur.removed, "removed"],
 	[Ur.expired, "expired"],
 	[Ur.goingAway, "expired"]
-]), mf = 6e3, hf = [1500, 3500], gf = 3e3, _f = 2e3, vf = 2e3, yf = 1e3, bf = [0, 100], xf = 64, Sf = [
+]), hf = 6e3, gf = [1500, 3500], _f = 3e3, vf = 2e3, yf = 2e3, bf = 1e3, xf = [0, 100], Sf = 64, Cf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Cf = /* @__PURE__ */ new Set([
+], wf = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), wf = [1012, Ur.moved];
-function Tf(e, t) {
-	let n = Sf[Math.min(e, Sf.length - 1)] ?? 0;
+]), Tf = [1012, Ur.moved];
+function Ef(e, t) {
+	let n = Cf[Math.min(e, Cf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Ef(e, t) {
-	let n = bf[e];
-	return n === void 0 ? Tf(e - bf.length, t) : Math.round(n * (.5 + t()));
+function Df(e, t) {
+	let n = xf[e];
+	return n === void 0 ? Ef(e - xf.length, t) : Math.round(n * (.5 + t()));
 }
-function Df(e) {
-	return e.retryAfterMs > 0 || Cf.has(e.code);
+function Of(e) {
+	return e.retryAfterMs > 0 || wf.has(e.code);
 }
-var Of = class {
+var kf = class {
 	url;
 	handler;
 	random;
@@ -7028,7 +7028,7 @@ var Of = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", wf.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Tf.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -7038,7 +7038,7 @@ var Of = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= xf) {
+			if (this.pending.size >= Sf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -7054,7 +7054,7 @@ var Of = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(gf);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(_f);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -7094,8 +7094,8 @@ var Of = class {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && hf[this.timeouts] || mf), t.onopen = () => {
-			r(mf), e.opened(t);
+		r(this.state === "resuming" && gf[this.timeouts] || hf), t.onopen = () => {
+			r(hf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7115,14 +7115,14 @@ var Of = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = pf.get(e);
+		let t = mf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > yf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > bf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Ef(this.attempt++, this.random));
+		let n = Math.max(e, Df(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7139,7 +7139,7 @@ var Of = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), Df(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), Of(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7151,7 +7151,7 @@ var Of = class {
 				}));
 			},
 			failed: (e) => {
-				let t = pf.get(e);
+				let t = mf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7190,8 +7190,8 @@ var Of = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(vf), this.watchRequests();
-		}, _f));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(yf), this.watchRequests();
+		}, vf));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7217,7 +7217,7 @@ var Of = class {
 		};
 		i();
 	}
-}, kf = 1e4, Af = 4e3, jf = 100, Mf = class {
+}, Af = 1e4, jf = 4e3, Mf = 100, Nf = class {
 	url;
 	name;
 	hooks;
@@ -7265,7 +7265,7 @@ var Of = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Af), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), jf), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7274,7 +7274,7 @@ var Of = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, kf);
+		}, Af);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -7283,8 +7283,8 @@ var Of = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Df(e) || this.tries >= jf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Ef(this.tries++, Math.random)));
+			if (!Of(e) || this.tries >= Mf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Df(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7295,21 +7295,21 @@ var Of = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Nf = {
+}, Pf = {
 	width: 1280,
 	height: 720
-}, Pf = [
+}, Ff = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Ff(e) {
+function If(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function If(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Nf, o = Math.min(t, Pf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Lf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Pf, o = Math.min(t, Ff.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Ff(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = If(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7319,7 +7319,7 @@ function If(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Lf = 1e3, Rf = class {
+var Rf = 1e3, zf = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7348,7 +7348,7 @@ var Lf = 1e3, Rf = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Lf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Rf));
 		}
 	}
 	update(e) {
@@ -7356,7 +7356,7 @@ var Lf = 1e3, Rf = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, zf = class {
+}, Bf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7374,7 +7374,7 @@ var Lf = 1e3, Rf = class {
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
 			...t.frames && pi
-		}), this.serverAddress = new Rf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+		}), this.serverAddress = new zf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -7435,7 +7435,7 @@ var Lf = 1e3, Rf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = If(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Lf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7452,7 +7452,7 @@ var Lf = 1e3, Rf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Bf = 12e3, Vf = 5e3, Hf = 6, Uf = class {
+}, Vf = 12e3, Hf = 5e3, Uf = 6, Wf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7466,7 +7466,7 @@ var Lf = 1e3, Rf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Bf);
+				this.wasConnected || this.later(Vf);
 				break;
 			case "connected":
 			case "completed":
@@ -7490,25 +7490,25 @@ var Lf = 1e3, Rf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Vf);
+			this.asking = !1, this.connected || this.later(Hf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Hf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Uf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Wf = {
+}, Gf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Gf = 200, Kf = 1e3, qf = 16;
-function Jf(e, t) {
+}, Kf = 200, qf = 1e3, Jf = 16;
+function Yf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Wf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gf);
 	return n;
 }
-var Yf = class {
+var Xf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7524,7 +7524,7 @@ var Yf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Gf - performance.now() : Gf);
+		this.schedule(n ? this.sentAt + Kf - performance.now() : Kf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7532,7 +7532,7 @@ var Yf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Xf(t, n), i = this.told.get(t);
+			let r = Zf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7553,12 +7553,12 @@ var Yf = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Kf);
+			this.schedule(t.retryAfterMs || qf);
 		}
 	}
 };
-function Xf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / qf) * qf, Hr.viewPixels), a = {
+function Zf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Jf) * Jf, Hr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7566,7 +7566,7 @@ function Xf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Zf = {
+var Qf = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7576,7 +7576,7 @@ var Zf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, Qf = 1, $f = 4e3, ep = 3e5, tp = 3, np = /* @__PURE__ */ new Set([
+}, $f = 1, ep = 4e3, tp = 3e5, np = 3, rp = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7590,11 +7590,11 @@ var Zf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), rp = 6, ip = 1500, ap = 500, op = (e) => new Promise((t) => setTimeout(t, e)), sp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", cp = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), ip = 6, ap = 1500, op = 500, sp = (e) => new Promise((t) => setTimeout(t, e)), cp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", lp = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), lp = class {
+].includes(e), up = class {
 	store;
 	publishing;
 	sinks;
@@ -7634,8 +7634,8 @@ var Zf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (sp(s) && o++ < rp) await op(Math.max(s.retryAfterMs, Ef(o, Math.random)));
-				else if (e && cp(s)) await this.countDown(s.retryAfterMs);
+				else if (cp(s) && o++ < ip) await sp(Math.max(s.retryAfterMs, Df(o, Math.random)));
+				else if (e && lp(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7646,14 +7646,14 @@ var Zf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await op(e % 1e3 || 1e3);
+		}), await sp(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Mf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Nf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7671,10 +7671,10 @@ var Zf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), df()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), ff()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Of(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new kf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7686,7 +7686,7 @@ var Zf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: Qf }
+			...c && { e2ee: $f }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7805,11 +7805,11 @@ var Zf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Yf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Uf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Xf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Wf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < tp ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < np ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7819,13 +7819,13 @@ var Zf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new zf(t.iceServers, {
+		let c = new Bf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(ap),
+			serverMoved: () => e.probe(op),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7898,7 +7898,7 @@ var Zf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), $f);
+				}), ep);
 				return;
 			}
 			case "moved":
@@ -7954,7 +7954,7 @@ var Zf = {
 		}
 	}
 	show() {
-		this.views?.show(Jf(this.store.get(), this.sizes));
+		this.views?.show(Yf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7990,7 +7990,7 @@ var Zf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), ip) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), ap) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -8018,8 +8018,8 @@ var Zf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + ep;
-		await op(e);
+		let i = Date.now() + tp;
+		await sp(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -8029,8 +8029,8 @@ var Zf = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (np.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				cp(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await op(Math.max(o.retryAfterMs, Tf(e, Math.random)));
+				if (rp.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				lp(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await sp(Math.max(o.retryAfterMs, Ef(e, Math.random)));
 			}
 		}
 	}
@@ -8050,12 +8050,12 @@ var Zf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, up = {
+}, dp = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function dp(e, t) {
-	for (let n of (t && up[e]) ?? []) {
+async function fp(e, t) {
+	for (let n of (t && dp[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -8076,7 +8076,7 @@ async function dp(e, t) {
 	return "";
 }
 // src/store.ts
-function fp(e, t) {
+function pp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -8098,7 +8098,7 @@ function fp(e, t) {
 	};
 }
 // src/ui/picture.ts
-var pp = class {
+var mp = class {
 	video;
 	live;
 	shown = "";
@@ -8107,17 +8107,17 @@ var pp = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), mp(this.video, null), !n)) return;
-		mp(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), hp(this.video, null), !n)) return;
+		hp(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function mp(e, t) {
+function hp(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var hp = class {
+var gp = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8195,7 +8195,7 @@ var hp = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = gp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = _p(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8208,7 +8208,7 @@ var hp = class {
 		this.changed(e);
 	}
 };
-function gp({ video: e, width: t, height: n }) {
+function _p({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8219,73 +8219,73 @@ function gp({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var _p = !1, vp = null, yp = !1;
-function bp(e) {
-	_p !== e && (_p = e, xp());
+var vp = !1, yp = null, bp = !1;
+function xp(e) {
+	vp !== e && (vp = e, Sp());
 }
-async function xp() {
-	yp || (_p ? vp || document.hidden || !("wakeLock" in navigator) || (yp = !0, vp = await navigator.wakeLock.request("screen").catch(() => null), yp = !1, vp?.addEventListener("release", () => {
-		vp = null;
-	}), _p || await xp()) : (await vp?.release().catch(() => void 0), vp = null));
+async function Sp() {
+	bp || (vp ? yp || document.hidden || !("wakeLock" in navigator) || (bp = !0, yp = await navigator.wakeLock.request("screen").catch(() => null), bp = !1, yp?.addEventListener("release", () => {
+		yp = null;
+	}), vp || await Sp()) : (await yp?.release().catch(() => void 0), yp = null));
 }
-document.addEventListener("visibilitychange", () => void xp());
+document.addEventListener("visibilitychange", () => void Sp());
 // node_modules/@noble/hashes/utils.js
-function Sp(e) {
+function Cp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Cp(e, t = "") {
+function wp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function wp(e, t, n = "") {
-	let r = Sp(e), i = e?.length, a = t !== void 0;
+function Tp(e, t, n = "") {
+	let r = Cp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Tp(e) {
+function Ep(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Cp(e.outputLen), Cp(e.blockLen);
+	wp(e.outputLen), wp(e.blockLen);
 }
-function Ep(e, t = !0) {
+function Dp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Dp(e, t) {
-	wp(e, void 0, "digestInto() output");
+function Op(e, t) {
+	Tp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Op(e) {
+function kp(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function kp(...e) {
+function Ap(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Ap(e) {
+function jp(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function jp(e, t) {
+function Mp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Mp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Np(e) {
+var Np = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Pp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Pp(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Np(e[t]);
+function Fp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Pp(e[t]);
 	return e;
 }
-var Fp = Mp ? (e) => e : Pp;
-function Ip(e, t = {}) {
+var Ip = Np ? (e) => e : Fp;
+function Lp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Lp = (e) => ({ oid: Uint8Array.from([
+var Rp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8297,7 +8297,7 @@ var Lp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Rp = class {
+]) }), zp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8305,20 +8305,20 @@ var Lp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Tp(e), wp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Ep(e), Tp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), kp(r);
+		this.oHash.update(r), Ap(r);
 	}
 	update(e) {
-		return Ep(this), this.iHash.update(e), this;
+		return Dp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Ep(this), wp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Dp(this), Tp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8335,31 +8335,31 @@ var Lp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, zp = (e, t, n) => new Rp(e, t).update(n).digest();
-zp.create = (e, t) => new Rp(e, t);
+}, Bp = (e, t, n) => new zp(e, t).update(n).digest();
+Bp.create = (e, t) => new zp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Bp(e, t, n) {
-	return Tp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), zp(e, n, t);
+function Vp(e, t, n) {
+	return Ep(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Bp(e, n, t);
 }
-var Vp = /* @__PURE__ */ Uint8Array.of(0), Hp = /* @__PURE__ */ Uint8Array.of();
-function Up(e, t, n, r = 32) {
-	Tp(e), Cp(r, "length");
+var Hp = /* @__PURE__ */ Uint8Array.of(0), Up = /* @__PURE__ */ Uint8Array.of();
+function Wp(e, t, n, r = 32) {
+	Ep(e), wp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Hp : wp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = zp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Vp[0] = e + 1, c.update(e === 0 ? Hp : l).update(n).update(Vp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), kp(l, Vp), o.slice(0, r);
+	n === void 0 ? n = Up : Tp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Bp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Hp[0] = e + 1, c.update(e === 0 ? Up : l).update(n).update(Hp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Ap(l, Hp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Wp(e, t, n) {
+function Gp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Gp(e, t, n) {
+function Kp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Kp = class {
+var qp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8371,27 +8371,27 @@ var Kp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Ap(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = jp(this.buffer);
 	}
 	update(e) {
-		Ep(this), wp(e);
+		Dp(this), Tp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Ap(e);
+				let t = jp(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Ep(this), Dp(e, this), this.finished = !0;
+		Dp(this), Op(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, kp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Ap(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Ap(e), s = this.outputLen;
+		let o = jp(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8411,7 +8411,7 @@ var Kp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, qp = /* @__PURE__ */ Uint32Array.from([
+}, Jp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8420,25 +8420,25 @@ var Kp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Jp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Yp = /* @__PURE__ */ BigInt(32);
-function Xp(e, t = !1) {
+]), Yp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Xp = /* @__PURE__ */ BigInt(32);
+function Zp(e, t = !1) {
 	return t ? {
-		h: Number(e & Jp),
-		l: Number(e >> Yp & Jp)
+		h: Number(e & Yp),
+		l: Number(e >> Xp & Yp)
 	} : {
-		h: Number(e >> Yp & Jp) | 0,
-		l: Number(e & Jp) | 0
+		h: Number(e >> Xp & Yp) | 0,
+		l: Number(e & Yp) | 0
 	};
 }
-function Zp(e, t = !1) {
+function Qp(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Xp(e[a], t);
+		let { h: n, l: o } = Zp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var Qp = (e, t, n) => e << n | t >>> 32 - n, $p = (e, t, n) => t << n | e >>> 32 - n, em = (e, t, n) => t << n - 32 | e >>> 64 - n, tm = (e, t, n) => e << n - 32 | t >>> 64 - n, nm = /* @__PURE__ */ Uint32Array.from([
+var $p = (e, t, n) => e << n | t >>> 32 - n, em = (e, t, n) => t << n | e >>> 32 - n, tm = (e, t, n) => t << n - 32 | e >>> 64 - n, nm = (e, t, n) => e << n - 32 | t >>> 64 - n, rm = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8503,7 +8503,7 @@ var Qp = (e, t, n) => e << n | t >>> 32 - n, $p = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), rm = /* @__PURE__ */ new Uint32Array(64), im = class extends Kp {
+]), im = /* @__PURE__ */ new Uint32Array(64), am = class extends qp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8524,37 +8524,37 @@ var Qp = (e, t, n) => e << n | t >>> 32 - n, $p = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) rm[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) im[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = rm[e - 15], n = rm[e - 2], r = jp(t, 7) ^ jp(t, 18) ^ t >>> 3, i = jp(n, 17) ^ jp(n, 19) ^ n >>> 10;
-			rm[e] = i + rm[e - 7] + r + rm[e - 16] | 0;
+			let t = im[e - 15], n = im[e - 2], r = Mp(t, 7) ^ Mp(t, 18) ^ t >>> 3, i = Mp(n, 17) ^ Mp(n, 19) ^ n >>> 10;
+			im[e] = i + im[e - 7] + r + im[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = jp(o, 6) ^ jp(o, 11) ^ jp(o, 25), u = l + t + Wp(o, s, c) + nm[e] + rm[e] | 0, d = (jp(n, 2) ^ jp(n, 13) ^ jp(n, 22)) + Gp(n, r, i) | 0;
+			let t = Mp(o, 6) ^ Mp(o, 11) ^ Mp(o, 25), u = l + t + Gp(o, s, c) + rm[e] + im[e] | 0, d = (Mp(n, 2) ^ Mp(n, 13) ^ Mp(n, 22)) + Kp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		kp(rm);
+		Ap(im);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), kp(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ap(this.buffer);
 	}
-}, am = class extends im {
-	A = qp[0] | 0;
-	B = qp[1] | 0;
-	C = qp[2] | 0;
-	D = qp[3] | 0;
-	E = qp[4] | 0;
-	F = qp[5] | 0;
-	G = qp[6] | 0;
-	H = qp[7] | 0;
+}, om = class extends am {
+	A = Jp[0] | 0;
+	B = Jp[1] | 0;
+	C = Jp[2] | 0;
+	D = Jp[3] | 0;
+	E = Jp[4] | 0;
+	F = Jp[5] | 0;
+	G = Jp[6] | 0;
+	H = Jp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, om = /* @__PURE__ */ Ip(() => new am(), /* @__PURE__ */ Lp(1)), Z = {
+}, sm = /* @__PURE__ */ Lp(() => new om(), /* @__PURE__ */ Rp(1)), X = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8572,7 +8572,7 @@ var Qp = (e, t, n) => e << n | t >>> 32 - n, $p = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function sm(e) {
+function cm(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -8590,68 +8590,68 @@ function sm(e) {
 	}
 	return t;
 }
-function Q(e, t) {
-	return sm($(e, t));
+function Z(e, t) {
+	return cm(Q(e, t));
 }
-function $(e, t) {
+function Q(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function cm(e) {
+function lm(e) {
 	let t = [], n = 0;
-	for (let r of $(e, Z.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Q(e, X.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var lm = (e) => String.fromCharCode(...e);
-function um(e) {
-	let t = lm($(e, e?.tag === Z.time ? Z.time : Z.utcTime)), n = e?.tag === Z.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var um = (e) => String.fromCharCode(...e);
+function dm(e) {
+	let t = um(Q(e, e?.tag === X.time ? X.time : X.utcTime)), n = e?.tag === X.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function dm(e) {
+function fm(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/account/constraints.ts
-var fm = [
-	Z.email,
-	Z.dns,
-	Z.uri,
-	Z.address
+var pm = [
+	X.email,
+	X.dns,
+	X.uri,
+	X.address
 ];
-function pm(e, t) {
+function mm(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== Z.address && !mm(t) ? !1 : (r.length === 0 || r.some((e) => hm(t, e))) && !n.some((e) => !e.permitted && hm(t, e));
+	return t.tag !== X.address && !hm(t) ? !1 : (r.length === 0 || r.some((e) => gm(t, e))) && !n.some((e) => !e.permitted && gm(t, e));
 }
-function mm(e) {
-	let t = lm(e.content).toLowerCase(), n = e.tag === Z.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Z.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Z.uri && /^[\d.]+$/.test(n ?? "");
+function hm(e) {
+	let t = um(e.content).toLowerCase(), n = e.tag === X.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === X.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === X.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function hm(e, { permitted: t, base: n }) {
-	if (e.tag === Z.address) {
+function gm(e, { permitted: t, base: n }) {
+	if (e.tag === X.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = mm(e), i = lm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Z.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Z.email && a >= 0) return r === o && lm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = hm(e), i = um(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === X.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === X.email && a >= 0) return r === o && um(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var gm = "2.5.29.32.0";
-function _m(e) {
+var _m = "2.5.29.32.0";
+function vm(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [gm];
+	], i = [_m];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== gm && (i.includes(e) || i.includes(gm)));
-		if (o.asserted.includes(gm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === gm || e.subject === gm)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(gm)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== _m && (i.includes(e) || i.includes(_m)));
+		if (o.asserted.includes(_m) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === _m || e.subject === _m)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(_m)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -8659,23 +8659,23 @@ function _m(e) {
 	return !0;
 }
 // src/account/signature.ts
-var { subtle: vm } = crypto, ym = 1024, bm = {
+var { subtle: ym } = crypto, bm = 1024, xm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, xm = {
+}, Sm = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Sm = {
+}, Cm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Cm = {
+}, wm = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, wm = {
+}, Tm = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8702,19 +8702,19 @@ var { subtle: vm } = crypto, ym = 1024, bm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Tm(e) {
+function Em(e) {
 	if (!e) throw w();
-	let [t, n] = Q(e, Z.sequence), [r, i] = Q(t, Z.sequence), a;
-	switch (cm(r)) {
+	let [t, n] = Z(e, X.sequence), [r, i] = Z(t, X.sequence), a;
+	switch (lm(r)) {
 		case "1.2.840.10045.2.1":
-			a = bm[cm(i)];
+			a = xm[lm(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = Q(sm($(n, Z.bits).slice(1))[0], Z.sequence);
-			Em($(e, Z.integer)) >= ym && (a = "RSA");
+			let [e] = Z(cm(Q(n, X.bits).slice(1))[0], X.sequence);
+			Dm(Q(e, X.integer)) >= bm && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -8722,94 +8722,94 @@ function Tm(e) {
 		kind: a
 	} : null;
 }
-function Em(e) {
+function Dm(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function Dm(e) {
-	let [t, n] = Q(e, Z.sequence);
-	return cm(t) === "1.2.840.113549.1.1.10" ? Om(n) : wm[cm(t)] ?? null;
-}
 function Om(e) {
+	let [t, n] = Z(e, X.sequence);
+	return lm(t) === "1.2.840.113549.1.1.10" ? km(n) : Tm[lm(t)] ?? null;
+}
+function km(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = Q(e, Z.sequence).find((e) => e.tag === t);
-		return n && sm(n.content)[0];
+		let n = Z(e, X.sequence).find((e) => e.tag === t);
+		return n && cm(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Sm[cm(Q(e, Z.sequence)[0])], [o, s] = Q(n, Z.sequence), c = a(t);
-	return !c || cm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : dm($(r, Z.integer)) === Cm[c] ? {
+	let a = (e) => Cm[lm(Z(e, X.sequence)[0])], [o, s] = Z(n, X.sequence), c = a(t);
+	return !c || lm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : fm(Q(r, X.integer)) === wm[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function km(e, t) {
+function Am(e, t) {
 	let n = new Uint8Array(2 * t);
-	return Q(sm(e)[0], Z.sequence).forEach((e, r) => {
-		let i = $(e, Z.integer), a = i.slice(+(i[0] === 0));
+	return Z(cm(e)[0], X.sequence).forEach((e, r) => {
+		let i = Q(e, X.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Am({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => vm.importKey("spki", e, t, !1, ["verify"]);
+async function jm({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => ym.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && vm.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && vm.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && ym.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ym.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), km(i, xm[t]), r);
-		default: return t === "RSA" && vm.verify({
+		}), Am(i, Sm[t]), r);
+		default: return t === "RSA" && ym.verify({
 			name: n.name,
-			saltLength: Cm[n.hash]
+			saltLength: wm[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/account/certificate.ts
-var jm = 100;
-function Mm(e, t, n) {
+var Mm = 100;
+function Nm(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = $(t, Z.bits).slice(1);
+			let e = Q(t, X.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = Q(t, Z.sequence).filter((e) => fm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = Z(t, X.sequence).filter((e) => pm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of Q(t, Z.sequence)) e.tag === Z.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = dm($(e, Z.integer));
+			for (let e of Z(t, X.sequence)) e.tag === X.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = fm(Q(e, X.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = Q(t, Z.sequence).flatMap((e) => sm(e.content).map((t) => {
-				let [n] = Q(t, Z.sequence);
-				if (!n || e.tag !== Z.permitted && e.tag !== Z.excluded) throw w();
+			let e = Z(t, X.sequence).flatMap((e) => cm(e.content).map((t) => {
+				let [n] = Z(t, X.sequence);
+				if (!n || e.tag !== X.permitted && e.tag !== X.excluded) throw w();
 				return {
-					permitted: e.tag === Z.permitted,
+					permitted: e.tag === X.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => fm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => pm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = Q(t, Z.sequence).map((e) => cm(Q(e, Z.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = Q(t, Z.sequence).map((e) => {
-			let [t, n] = Q(e, Z.sequence);
+		case "2.5.29.32": return n.policies.asserted = Z(t, X.sequence).map((e) => lm(Z(e, X.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = Z(t, X.sequence).map((e) => {
+			let [t, n] = Z(e, X.sequence);
 			return {
-				issuer: cm(t),
-				subject: cm(n)
+				issuer: lm(t),
+				subject: lm(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of Q(t, Z.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = dm(e.content);
+			for (let e of Z(t, X.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = fm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = Q(t, Z.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(cm(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = dm($(t, Z.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = Z(t, X.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(lm(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = fm(Q(t, X.integer)), !0;
 		default: return !1;
 	}
 }
-function Nm(e) {
+function Pm(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -8826,37 +8826,37 @@ function Nm(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? Q(Q(e, Z.extensions)[0], Z.sequence) : []) {
-		let [e, ...i] = Q(r, Z.sequence), a = cm(e);
+	for (let r of e ? Z(Z(e, X.extensions)[0], X.sequence) : []) {
+		let [e, ...i] = Z(r, X.sequence), a = lm(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === Z.boolean && i[0].content[0] !== 0, s = $(i.at(-1), Z.octets), c = a.startsWith("2.5.29.") && Mm(a, sm(s)[0], t);
+		let o = i[0]?.tag === X.boolean && i[0].content[0] !== 0, s = Q(i.at(-1), X.octets), c = a.startsWith("2.5.29.") && Nm(a, cm(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Pm(e) {
-	let t = sm(e), [n, r, i] = Q(t[0], Z.sequence), a = Q(n, Z.sequence), o = a[0]?.tag === Z.version ? dm($(Q(a.shift(), Z.version)[0], Z.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x($(r, Z.sequence), $(c, Z.sequence))) throw w();
-	dm($(s, Z.integer));
-	let [m, h] = Q(u, Z.sequence), g = Nm(o === 3 ? p.find((e) => e.tag === Z.extensions) : void 0);
+function Fm(e) {
+	let t = cm(e), [n, r, i] = Z(t[0], X.sequence), a = Z(n, X.sequence), o = a[0]?.tag === X.version ? fm(Q(Z(a.shift(), X.version)[0], X.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(Q(r, X.sequence), Q(c, X.sequence))) throw w();
+	fm(Q(s, X.integer));
+	let [m, h] = Z(u, X.sequence), g = Pm(o === 3 ? p.find((e) => e.tag === X.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Z.dns).map((e) => lm(e.content)),
-		from: um(m),
-		until: um(h),
-		publicKey: Tm(f),
+		names: g.altNames.filter((e) => e.tag === X.dns).map((e) => um(e.content)),
+		from: dm(m),
+		until: dm(h),
+		publicKey: Em(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: Dm(r),
-		signature: $(i, Z.bits).slice(1)
+		scheme: Om(r),
+		signature: Q(i, X.bits).slice(1)
 	};
 }
-var Fm = {
+var Im = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8871,58 +8871,58 @@ var Fm = {
 		hash: "SHA-256"
 	}
 };
-async function Im({ publicKey: e }, t, n) {
-	let r = e && Fm[e.kind];
-	return e && r ? Am(e, r, t, n) : !1;
+async function Lm({ publicKey: e }, t, n) {
+	let r = e && Im[e.kind];
+	return e && r ? jm(e, r, t, n) : !1;
 }
-function Lm(e, t) {
+function Rm(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Rm(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => pm(t.subtrees, e))) && (!n || _m(e));
+function zm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => mm(t.subtrees, e))) && (!n || vm(e));
 }
-async function zm(e, t, n) {
-	let [r, ...i] = e.map(Pm);
-	if (!r || !Lm(r, n)) return null;
+async function Bm(e, t, n) {
+	let [r, ...i] = e.map(Fm);
+	if (!r || !Rm(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Pm(e)];
+			return [Fm(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Lm(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Rm(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > jm || !Rm(e, l, o)) && await Am(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Mm || !zm(e, l, o)) && await jm(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var Bm = new $t(), Vm = new en();
-async function Hm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Gm(e, t, a, i).createSenderContext({
-		recipientPublicKey: Wm,
+var Vm = new $t(), Hm = new en();
+async function Um(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Km(e, t, a, i).createSenderContext({
+		recipientPublicKey: Gm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Km(o)
+		context: qm(o)
 	};
 }
-async function Um(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Gm(e, t, a, r).createRecipientContext({
-		recipientKey: Wm,
+async function Wm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Km(e, t, a, r).createRecipientContext({
+		recipientKey: Gm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Km(o);
+	return a.fill(0), qm(o);
 }
-var Wm = {};
-function Gm({ id: e }, t, n, r) {
+var Gm = {};
+function Km({ id: e }, t, n, r) {
 	return new kn({
 		kem: {
 			id: e,
@@ -8936,7 +8936,7 @@ function Gm({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function Km(e) {
+function qm(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8944,36 +8944,36 @@ function Km(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var qm = BigInt(0), Jm = BigInt(1), Ym = BigInt(2), Xm = BigInt(7), Zm = BigInt(256), Qm = BigInt(113), $m = [], eh = [], th = [];
-for (let e = 0, t = Jm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], $m.push(2 * (5 * r + n)), eh.push((e + 1) * (e + 2) / 2 % 64);
-	let i = qm;
-	for (let e = 0; e < 7; e++) t = (t << Jm ^ (t >> Xm) * Qm) % Zm, t & Ym && (i ^= Jm << (Jm << BigInt(e)) - Jm);
-	th.push(i);
+var Jm = BigInt(0), Ym = BigInt(1), Xm = BigInt(2), Zm = BigInt(7), Qm = BigInt(256), $m = BigInt(113), eh = [], th = [], nh = [];
+for (let e = 0, t = Ym, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], eh.push(2 * (5 * r + n)), th.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Jm;
+	for (let e = 0; e < 7; e++) t = (t << Ym ^ (t >> Zm) * $m) % Qm, t & Xm && (i ^= Ym << (Ym << BigInt(e)) - Ym);
+	nh.push(i);
 }
-var nh = Zp(th, !0), rh = nh[0], ih = nh[1], ah = (e, t, n) => n > 32 ? em(e, t, n) : Qp(e, t, n), oh = (e, t, n) => n > 32 ? tm(e, t, n) : $p(e, t, n);
-function sh(e, t = 24) {
+var rh = Qp(nh, !0), ih = rh[0], ah = rh[1], oh = (e, t, n) => n > 32 ? tm(e, t, n) : $p(e, t, n), sh = (e, t, n) => n > 32 ? nm(e, t, n) : em(e, t, n);
+function ch(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ah(a, o, 1) ^ n[r], c = oh(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = oh(a, o, 1) ^ n[r], c = sh(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = eh[n], a = ah(t, i, r), o = oh(t, i, r), s = $m[n];
+			let r = th[n], a = oh(t, i, r), o = sh(t, i, r), s = eh[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= rh[r], e[1] ^= ih[r];
+		e[0] ^= ih[r], e[1] ^= ah[r];
 	}
-	kp(n);
+	Ap(n);
 }
-var ch = class e {
+var lh = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8986,17 +8986,17 @@ var ch = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Cp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Op(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, wp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = kp(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Fp(this.state32), sh(this.state32, this.rounds), Fp(this.state32), this.posOut = 0, this.pos = 0;
+		Ip(this.state32), ch(this.state32, this.rounds), Ip(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Ep(this), wp(e);
+		Dp(this), Tp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -9012,7 +9012,7 @@ var ch = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Ep(this, !1), wp(e), this.finish();
+		Dp(this, !1), Tp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -9026,51 +9026,51 @@ var ch = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Cp(e), this.xofInto(new Uint8Array(e));
+		return wp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Dp(e, this), this.finished) throw Error("digest() was already called");
+		if (Op(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, kp(this.state);
+		this.destroyed = !0, Ap(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, lh = /* @__PURE__ */ ((e, t, n, r = {}) => Ip(() => new ch(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Lp(8)), { subtle: uh } = crypto, dh = uh, fh = { name: "ML-KEM-768" }, ph = "raw-public", mh = async (e, t) => new Uint8Array(await uh.deriveBits({
+}, uh = /* @__PURE__ */ ((e, t, n, r = {}) => Lp(() => new lh(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Rp(8)), { subtle: dh } = crypto, fh = dh, ph = { name: "ML-KEM-768" }, mh = "raw-public", hh = async (e, t) => new Uint8Array(await dh.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), hh = async (e, t = "raw") => new Uint8Array(await uh.exportKey(t, e)), gh = new An(), _h = {
-	id: gh.id,
+}, e, 256)), gh = async (e, t = "raw") => new Uint8Array(await dh.exportKey(t, e)), _h = new An(), vh = {
+	id: _h.id,
 	async generate() {
-		let e = await uh.generateKey({
+		let e = await dh.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return vh(e.privateKey, await hh(e.publicKey));
+		return yh(e.privateKey, await gh(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await gh.encap({ recipientPublicKey: await yh(e) });
+		let { enc: t, sharedSecret: n } = await _h.encap({ recipientPublicKey: await bh(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function vh(e, t) {
+function yh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await yh(t)
+				publicKey: await bh(t)
 			};
-			return new Uint8Array(await gh.decap({
+			return new Uint8Array(await _h.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -9079,41 +9079,41 @@ function vh(e, t) {
 		}
 	};
 }
-var yh = (e) => gh.deserializePublicKey(e).catch(() => {
+var bh = (e) => _h.deserializePublicKey(e).catch(() => {
 	throw w();
-}), bh = 1184, xh = 1088, Sh = {
+}), xh = 1184, Sh = 1088, Ch = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([uh.generateKey(fh, !1, ["encapsulateBits", "decapsulateBits"]), uh.generateKey("X25519", !1, ["deriveBits"])]);
-		return Ch(async (t) => new Uint8Array(await dh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await hh(e.publicKey, ph), await hh(t.publicKey)));
+		let [e, t] = await Promise.all([dh.generateKey(ph, !1, ["encapsulateBits", "decapsulateBits"]), dh.generateKey("X25519", !1, ["deriveBits"])]);
+		return wh(async (t) => new Uint8Array(await fh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await gh(e.publicKey, mh), await gh(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(bh), [n, r, i] = await Promise.all([
-			uh.importKey(ph, e.slice(0, bh), fh, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(xh), [n, r, i] = await Promise.all([
+			dh.importKey(mh, e.slice(0, xh), ph, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			uh.importKey("raw", t, "X25519", !0, []),
-			uh.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await dh.encapsulateBits("ML-KEM-768", n), s = await hh(i.publicKey), c = wh(new Uint8Array(a), await mh(i.privateKey, r), s, t);
+			dh.importKey("raw", t, "X25519", !0, []),
+			dh.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await fh.encapsulateBits("ML-KEM-768", n), s = await gh(i.publicKey), c = Th(new Uint8Array(a), await hh(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Ch(e, t, n) {
+function wh(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(xh), a = await uh.importKey("raw", i, "X25519", !0, []);
-			return wh(await e(r.slice(0, xh)), await mh(t, a), i, n.slice(bh));
+			let i = r.slice(Sh), a = await dh.importKey("raw", i, "X25519", !0, []);
+			return Th(await e(r.slice(0, Sh)), await hh(t, a), i, n.slice(xh));
 		}
 	};
 }
-function wh(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = lh(i);
+function Th(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = uh(i);
 	for (let n of [
 		e,
 		t,
@@ -9121,38 +9121,38 @@ function wh(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Th;
-function Eh() {
-	return Th ??= Sh.generate().then(() => !0, () => !1), Th;
+var Eh;
+function Dh() {
+	return Eh ??= Ch.generate().then(() => !0, () => !1), Eh;
 }
 // src/account/channel.ts
-var { subtle: Dh } = crypto, Oh = {
+var { subtle: Oh } = crypto, kh = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, kh = {
+}, Ah = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Ah = 1, jh = 204800, Mh = 7948800, Nh = 16, Ph = 25, Fh = 16, Ih = (e, t) => v(`sotto ${e} 1 ${t}`), Lh = b(0, 1);
-async function Rh(e, t, n) {
+}, jh = 1, Mh = 204800, Nh = 7948800, Ph = 16, Fh = 25, Ih = 16, Lh = (e, t) => v(`sotto ${e} 1 ${t}`), Rh = b(0, 1);
+async function zh(e, t, n) {
 	let r = new Ge(t);
-	if (r.integer(1) !== Oh.identity) throw w();
+	if (r.integer(1) !== kh.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await zm(s, e.roots, n);
+	let l = await Bm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Im(l, y(Ih(e.service, "identity"), Lh, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Lm(l, y(Lh(e.service, "identity"), Rh, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new Ge(a);
-	if (u.integer(1) !== Ah) throw w();
+	if (u.integer(1) !== jh) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -9160,7 +9160,7 @@ async function Rh(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Mh) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Nh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -9169,38 +9169,38 @@ async function Rh(e, t, n) {
 		keys: m
 	};
 }
-async function zh(e) {
-	if (e.keys.has(1) && await Eh()) return {
+async function Bh(e) {
+	if (e.keys.has(1) && await Dh()) return {
 		suite: 1,
-		kem: Sh
+		kem: Ch
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: _h
+		kem: vh
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Bh(e, t, n) {
-	let r = await n.generate(), i = y(b(Oh.open, 1), b(Ah, 1), b(t, 2), e.hash), { enc: a, context: o } = await Hm(n, Bm, e.keys.get(t), y(Ih(e.service, "open"), Lh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Vh(e, t, n) {
+	let r = await n.generate(), i = y(b(kh.open, 1), b(jh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Um(n, Vm, e.keys.get(t), y(Lh(e.service, "open"), Rh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Vh(e.service, n, r, c, s, t)
+		finish: (t) => Hh(e.service, n, r, c, s, t)
 	};
 }
-async function Vh(e, t, n, r, a, o) {
+async function Hh(e, t, n, r, a, o) {
 	let s = new Ge(o);
-	if (s.integer(1) !== Oh.accept) throw w();
-	let c = s.take(Nh), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== kh.accept) throw w();
+	let c = s.take(Ph), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Hh(e, r, await (await Um(t, Vm, n, l, y(Ih(e, "accept"), Lh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Uh(e, r, await (await Wm(t, Hm, n, l, y(Lh(e, "accept"), Rh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Uh(e, c, d.binding, d.toService, d.toClient);
+	return new Wh(e, c, d.binding, d.toService, d.toClient);
 }
-async function Hh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Ih(e, "transcript"), Lh, ...a)), s = Bp(om, n, t);
+async function Uh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Lh(e, "transcript"), Rh, ...a)), s = Vp(sm, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Up(om, s, y(Ih(e, t), Lh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Dh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Wp(sm, s, y(Lh(e, t), Rh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Oh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -9213,7 +9213,7 @@ async function Hh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Uh = class {
+var Wh = class {
 	id;
 	binding;
 	service;
@@ -9225,15 +9225,15 @@ var Uh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Oh.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Fh > jh) throw new i("too_large");
-		return y(t, new Uint8Array(await Dh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(kh.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Ih > Mh) throw new i("too_large");
+		return y(t, new Uint8Array(await Oh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ph);
-		if (!x(t, y(b(Oh.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Fh);
+		if (!x(t, y(b(kh.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await Dh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ph)));
+			return new Uint8Array(await Oh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Fh)));
 		} catch {
 			throw w();
 		}
@@ -9245,21 +9245,21 @@ var Uh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Ih(this.service, "frame"), Lh, b(e, 1), n)
+			additionalData: y(Lh(this.service, "frame"), Rh, b(e, 1), n)
 		};
 	}
 };
-function Wh(e) {
+function Gh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
+var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === kh.busy ? "busy" : e === kh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Ah.busy ? "busy" : e === Ah.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Yh = class {
+}, Xh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9287,7 +9287,7 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Oh.reset) throw new Jh(t[t.length - 1] ?? 0);
+		if (t[0] === kh.reset) throw new Yh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9298,7 +9298,7 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Xh = class {
+}, Zh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9312,7 +9312,7 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < qh;
+		return !this.over && Date.now() - this.since < Jh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9320,7 +9320,7 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Wh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Gh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9331,14 +9331,14 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Oh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Kh));
+				let e = await this.session.open(await this.frames.expect(kh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), qh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Zh = class {
+}, Qh = class {
 	way;
 	peer = null;
 	line = null;
@@ -9346,11 +9346,11 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Gh;
+		let n = Date.now() + Kh;
 		for (let r = 0;; r++) {
-			let a = await Qh(n, this.open()), o = a.received;
+			let a = await $h(n, this.open()), o = a.received;
 			try {
-				return await Qh(n, a.ask(typeof e == "function" ? await e() : e));
+				return await $h(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9367,25 +9367,25 @@ var Gh = 2e4, Kh = 6e4, qh = 33e5, Jh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Jh) || t.reason !== kh.identity || e > 0) throw t;
+			if (!(t instanceof Yh) || t.reason !== Ah.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Yh(o);
-			await Qh(Date.now() + Gh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Oh.identify])), this.peer = await Rh(n, await e.expect(Oh.identity), Date.now()));
-			let { suite: t, kem: a } = await zh(this.peer), s = await Bh(this.peer, t, a);
+			let e = new Xh(o);
+			await $h(Date.now() + Kh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([kh.identify])), this.peer = await zh(n, await e.expect(kh.identity), Date.now()));
+			let { suite: t, kem: a } = await Bh(this.peer), s = await Vh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Xh(e, await s.finish(await e.expect(Oh.accept)), i);
+			let c = new Zh(e, await s.finish(await e.expect(kh.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function Qh(e, t) {
+async function $h(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9396,12 +9396,12 @@ async function Qh(e, t) {
 	}
 }
 // src/account/identity.ts
-var $h = class {
+var eg = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Zh({
+		this.domain = e.domain, this.asking = new Qh({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9419,9 +9419,9 @@ var $h = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw eg(r);
+			throw tg(r);
 		}
-		throw eg({
+		throw tg({
 			status: r,
 			headers: i,
 			body: {
@@ -9461,23 +9461,23 @@ var $h = class {
 		};
 	}
 };
-function eg({ headers: e, body: t }) {
+function tg({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var tg = 16, ng = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, tg))));
-async function rg(e) {
-	return (await ng(e)).join(".");
+var ng = 16, rg = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, ng))));
+async function ig(e) {
+	return (await rg(e)).join(".");
 }
-async function ig({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await ag(e, n) : e, s = new $h(o, r, i);
+async function ag({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await og(e, n) : e, s = new eg(o, r, i);
 	try {
 		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await rg(o),
+				fingerprint: await ig(o),
 				basis: a
 			},
 			keys: n.map(C),
@@ -9487,8 +9487,8 @@ async function ig({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
 		s.close();
 	}
 }
-async function ag(e, t) {
-	let n = await ng(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function og(e, t) {
+	let n = await rg(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9496,7 +9496,7 @@ async function ag(e, t) {
 	};
 }
 // src/account/trust.ts
-async function og(e) {
+async function sg(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9509,9 +9509,9 @@ async function og(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return sg(await t.json().catch(() => null));
+	return cg(await t.json().catch(() => null));
 }
-function sg(e) {
+function cg(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -9519,24 +9519,24 @@ function sg(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function cg(e, t) {
+function lg(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function lg({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => ug(await We(e))))];
+async function ug({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => dg(await We(e))))];
 }
-function ug(e) {
+function dg(e) {
 	return Ue(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // sdk/src/identity.ts
-function dg(e, t) {
+function fg(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await og((e, t) => fetch(n + String(e), t));
+			let e = await sg((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return ig({
+			return ag({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9546,11 +9546,11 @@ function dg(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function fg(e) {
-	let t = new pg(e);
+async function pg(e) {
+	let t = new mg(e);
 	return await t.join(), t;
 }
-var pg = class {
+var mg = class {
 	store;
 	media;
 	publishing;
@@ -9569,7 +9569,7 @@ var pg = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = fp(ce(n, "en"), le);
+		let { get: c, subscribe: l, dispatch: u } = pp(ce(n, "en"), le);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9581,7 +9581,7 @@ var pg = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Be(this.store, this.media, {
 			codec: a,
-			scalability: dp(a, d?.encodingInfo.bind(d)),
+			scalability: fp(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9590,24 +9590,24 @@ var pg = class {
 		}), this.speakers.hidden = !0, this.sinks = new ke(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new lp(this.store, this.publishing, this.sinks, {
+		})), this.stay = new up(this.store, this.publishing, this.sinks, {
 			socket: Ae(e),
 			client: "sdk/1",
-			identity: dg(e, s),
+			identity: fg(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Zf), l((e) => {
-			this.draw(e), bp(e.screen === "meeting"), this.emit("change", this);
+		}, Qf), l((e) => {
+			this.draw(e), xp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new hp((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new gp((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9659,7 +9659,7 @@ var pg = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return hg(this.store.get());
+		return gg(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9677,7 +9677,7 @@ var pg = class {
 		Ee(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = mg(t, n), i = new pp(e, (t) => {
+		let r = hg(t, n), i = new mp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9685,7 +9685,7 @@ var pg = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(xe(this.store.get()), mg(e, t))?.track ?? null;
+		return this.find(xe(this.store.get()), hg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9703,7 +9703,7 @@ var pg = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", hg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", gg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9734,10 +9734,10 @@ var pg = class {
 			track: r
 		};
 	}
-}, mg = (e, t) => t === "screen" ? `${e}/screen` : e, hg = ({ link: e, media: t }) => ({
+}, hg = (e, t) => t === "screen" ? `${e}/screen` : e, gg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
-}), gg = {
+}), _g = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -9745,13 +9745,13 @@ var pg = class {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, _g = class {
+}, vg = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new Zh({
+		this.caller = n, this.asking = new Qh({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -9764,13 +9764,13 @@ var pg = class {
 		});
 	}
 	async createKeys(e, t) {
-		return Sg(await this.ask("create", "/keys", {
+		return Cg(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Cg((await this.ask("retrieve", e)).key);
+		return wg((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -9780,12 +9780,12 @@ var pg = class {
 		};
 	}
 	async bindKey(e, t) {
-		return Cg((await this.ask("update", e, { resourceUri: t })).key);
+		return wg((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...yg(t),
+			...bg(t),
 			more: !0
 		}));
 	}
@@ -9793,7 +9793,7 @@ var pg = class {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Sg(await this.ask("retrieve", `${e}/keys`, t));
+		return Cg(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -9809,10 +9809,10 @@ var pg = class {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = yg(e), n = [...t.authorizations];
+		let t = bg(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = yg(e).authorizations;
-			if (n.push(...a), n.length > bg) throw new i("internal", `more than ${bg} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = bg(e).authorizations;
+			if (n.push(...a), n.length > xg) throw new i("internal", `more than ${xg} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -9840,7 +9840,7 @@ var pg = class {
 			requestId: wr(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), vg(await this.reach(t))) : vg(n);
+		return n.status === 499 ? (this.asking.close(), yg(await this.reach(t))) : yg(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -9865,22 +9865,22 @@ var pg = class {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", vg(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", yg(o), this.shown = i;
 	}
 };
-function vg(e) {
+function yg(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	throw new i(gg[t] ?? "internal", String(e.reason ?? ""));
+	throw new i(_g[t] ?? "internal", String(e.reason ?? ""));
 }
-var yg = (e) => ({
-	...xg,
+var bg = (e) => ({
+	...Sg,
 	...e.resource
-}), bg = 5e4, xg = {
+}), xg = 5e4, Sg = {
 	keyUris: [],
 	authorizations: []
-}, Sg = (e) => Promise.all((e.keys ?? []).map(Cg));
-async function Cg(e) {
+}, Cg = (e) => Promise.all((e.keys ?? []).map(wg));
+async function wg(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -9888,16 +9888,16 @@ async function Cg(e) {
 	};
 }
 // src/account/agent.ts
-var wg = {
+var Tg = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Tg = 1e4, Eg = 3e4, Dg = 6e5, Og = class {
+}, Eg = 1e4, Dg = 3e4, Og = 6e5, kg = class {
 	with;
-	state = wg;
+	state = Tg;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -9992,7 +9992,7 @@ var wg = {
 		});
 	}
 	async invite(e) {
-		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await kg(r)).join(".");
+		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Ag(r)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: t,
@@ -10003,8 +10003,8 @@ var wg = {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await kg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => ug(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Ag(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => dg(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -10024,11 +10024,11 @@ var wg = {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Dg ? null : Dr(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Og ? null : Dr(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
-		return ig({
+		return ag({
 			known: t ?? await this.learn(),
 			pinned: t !== void 0,
 			expected: e,
@@ -10037,11 +10037,11 @@ var wg = {
 		});
 	}
 	async check() {
-		!this.kept || Date.now() - this.checked < Tg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+		!this.kept || Date.now() - this.checked < Eg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
 	}
 	async active() {
 		let e = Date.now();
-		!this.kept?.grant.idleSeconds || e - this.kept.seen < Eg || await this.keep({
+		!this.kept?.grant.idleSeconds || e - this.kept.seen < Dg || await this.keep({
 			...this.kept,
 			seen: e
 		});
@@ -10058,7 +10058,7 @@ var wg = {
 	async openKms() {
 		let { grant: e, device: t } = await this.fresh(), { kms: n } = await this.organisation(e.user.email);
 		if (!n) throw new i("no_keys");
-		return new _g(sg(n), this.with.origin, {
+		return new vg(cg(n), this.with.origin, {
 			id: e.device.id,
 			device: t,
 			token: async (e = "") => {
@@ -10078,16 +10078,16 @@ var wg = {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await og(this.with.fetch);
+		let e = await sg(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return cg(t, e) || await this.doubt(await lg(t), e), this.show({ service: "there" }), t;
+		return lg(t, e) || await this.doubt(await ug(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await lg(t)
+			offered: await ug(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -10097,7 +10097,7 @@ var wg = {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new $h(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new eg(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -10137,13 +10137,13 @@ var wg = {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		return Ag(await this.request("POST", "/v1/session/refresh", {
+		return jg(await this.request("POST", "/v1/session/refresh", {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, n);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Ag(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(jg(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -10163,7 +10163,7 @@ var wg = {
 		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
 		this.timer = setTimeout(() => {
 			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
-				this.timer = setTimeout(() => this.plan(), Tg);
+				this.timer = setTimeout(() => this.plan(), Eg);
 			});
 		}, Math.max(0, Math.min(e, r) - Date.now()));
 	}
@@ -10171,7 +10171,7 @@ var wg = {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await rg(e) : ""
+			fingerprint: e ? await ig(e) : ""
 		};
 	}
 	show(e) {
@@ -10180,8 +10180,8 @@ var wg = {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, kg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
-function Ag(e, t, n) {
+}, Ag = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function jg(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -10190,13 +10190,13 @@ function Ag(e, t, n) {
 	};
 }
 // src/account/name.ts
-var jg = [
+var Mg = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Mg = [
+], Ng = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -10205,39 +10205,39 @@ var jg = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Ng(e) {
+function Pg(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(jg), t(Mg)].filter(Boolean).join(" · ");
+	return [t(Mg), t(Ng)].filter(Boolean).join(" · ");
 }
 // src/account/vault.ts
-var Pg = "account";
-async function Fg(e = "sotto") {
+var Fg = "account";
+async function Ig(e = "sotto") {
 	try {
 		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Pg), Lg(await Ig(t));
+		return t.onupgradeneeded = () => t.result.createObjectStore(Fg), Rg(await Lg(t));
 	} catch {
-		return Rg();
+		return zg();
 	}
 }
-function Ig(e) {
+function Lg(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function Lg(e) {
+function Rg(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Pg, "readwrite", { durability: "strict" });
-		t(i.objectStore(Pg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	}), n = Rg();
+		let i = e.transaction(Fg, "readwrite", { durability: "strict" });
+		t(i.objectStore(Fg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}), n = zg();
 	return {
-		get: async (t) => await n.get(t) ?? Ig(e.transaction(Pg).objectStore(Pg).get(t)),
+		get: async (t) => await n.get(t) ?? Lg(e.transaction(Fg).objectStore(Fg).get(t)),
 		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
 		delete: async (e) => {
 			await n.delete(e), await t((t) => t.delete(e));
 		}
 	};
 }
-function Rg() {
+function zg() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -10250,7 +10250,7 @@ function Rg() {
 	};
 }
 // src/messaging/wire.ts
-var zg = "/api/v1/messaging", Bg = 65536, Vg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Hg = (e) => e.slice(e.lastIndexOf("@") + 1), Ug = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Wg = 3e3, Gg = 5e3, Kg = (e, t) => `${e}/${t}`, qg = class {
+var Bg = "/api/v1/messaging", Vg = 65536, Hg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Ug = (e) => e.slice(e.lastIndexOf("@") + 1), Wg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Gg = 3e3, Kg = 5e3, qg = (e, t) => `${e}/${t}`, Jg = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10264,17 +10264,17 @@ var zg = "/api/v1/messaging", Bg = 65536, Vg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Kg(e, t),
+			key: qg(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Wg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Gg || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Kg(e, t))?.keys() ?? []];
+		return [...this.typists.get(qg(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10297,13 +10297,13 @@ var zg = "/api/v1/messaging", Bg = 65536, Vg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Kg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Gg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = qg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Kg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Jg = 3e4, Yg = 4e3, Xg = 6, Zg = /* @__PURE__ */ new Set([
+}, Yg = 3e4, Xg = 4e3, Zg = 6, Qg = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10312,16 +10312,16 @@ var zg = "/api/v1/messaging", Bg = 65536, Vg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Qg = (e, t) => a(e).code === t, $g = (e) => Zg.has(a(e).code);
-function e_(e) {
-	return Math.min(200 * 2 ** e, Yg) * (.5 + Math.random() / 2);
+]), $g = (e, t) => a(e).code === t, e_ = (e) => Qg.has(a(e).code);
+function t_(e) {
+	return Math.min(200 * 2 ** e, Xg) * (.5 + Math.random() / 2);
 }
-async function t_(e) {
+async function $(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!$g(e) || t + 1 === Xg) throw e;
-		await new Promise((e) => setTimeout(e, e_(t)));
+		if (!e_(e) || t + 1 === Zg) throw e;
+		await new Promise((e) => setTimeout(e, t_(t)));
 	}
 }
 var n_ = class {
@@ -10331,7 +10331,7 @@ var n_ = class {
 		this.backend = e;
 	}
 	call(e, t, n) {
-		return t_(() => this.attempt(e, t, n));
+		return $(() => this.attempt(e, t, n));
 	}
 	async attempt(e, t, n) {
 		let r = await this.fetch(e, t, n ? {
@@ -10345,8 +10345,8 @@ var n_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + zg + t, {
-			signal: AbortSignal.timeout(Jg),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Bg + t, {
+			signal: AbortSignal.timeout(Yg),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10367,7 +10367,7 @@ var n_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, zg + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Bg + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10384,14 +10384,14 @@ var n_ = class {
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Hg(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Ug(e.backend.account)}`;
 	}
 	async find(e) {
-		return this.remember(await t_(() => this.services.backend.agent.findPeople(e)));
+		return this.remember(await $(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = [];
-		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await t_(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
+		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await $(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10592,7 +10592,7 @@ function I_(e) {
 	};
 }
 function L_(e) {
-	if (j_(e) > 65536) throw new i("too_large", `a message has at most ${Bg} bytes of ciphertext`);
+	if (j_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
@@ -10689,7 +10689,7 @@ var B_ = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if ($g(e) || B_.has(n)) throw e;
+				if (e_(e) || B_.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10705,9 +10705,158 @@ var B_ = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, e_(t.failures++));
+		}, t_(t.failures++));
 	}
-}, H_ = "/events", U_ = 2e4, W_ = 3e4, G_ = class {
+}, H_ = "[\\p{Script=Latin}\\p{Nd}]", U_ = RegExp(`^${H_}`, "u"), W_ = RegExp(`${H_}$`, "u"), G_ = /[^][\p{M}\uff9e\uff9f]*/gu, K_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), q_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function J_(e, t) {
+	let n = t.map(K_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (U_.test(e) ? `(?<!${H_})` : "") + q_(e) + (W_.test(e) ? `(?!${H_})` : ""));
+	if (n.length === 0) return [];
+	let r = "", i = [];
+	for (let { 0: t, index: n } of e.matchAll(G_)) for (r += K_(t); i.length < r.length;) i.push({
+		start: n,
+		end: n + t.length
+	});
+	let a = [];
+	for (let { 0: e, index: t } of r.matchAll(new RegExp(n.join("|"), "gu"))) {
+		let { start: n } = i[t], r = n <= (a.at(-1)?.end ?? -1) ? a.pop() : void 0;
+		a.push({
+			start: r?.start ?? n,
+			end: i[t + e.length - 1].end
+		});
+	}
+	return a;
+}
+function Y_(e, t) {
+	let n = K_(e), r = K_(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (U_.test(e) ? `(?<!${H_})` : "") + q_(e) + (W_.test(e) ? `${H_}*` : "");
+		return n.match(new RegExp(t, "gu")) ?? [];
+	});
+	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
+}
+// src/messaging/search.ts
+var X_ = 1024, Z_ = 50;
+async function Q_(e, t, n) {
+	let { text: r, limit: a = 20 } = n;
+	if (new TextEncoder().encode(r).length > X_) throw new i("too_large", `a query has at most ${X_} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Z_) throw new i("bad_request", `limit must be 1 to ${Z_}`);
+	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
+	try {
+		if ((await e.list()).includes("search")) return await $_(e, t, {
+			...n,
+			limit: a
+		});
+	} catch (e) {
+		if (!$g(e, "no_consent")) throw e;
+	}
+	return ev(t, n, a);
+}
+async function $_(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+	let s = await e.call("search", "query", {
+		text: n,
+		space: r,
+		sender: i,
+		before: a || void 0,
+		limit: o
+	});
+	return {
+		hits: (await Promise.all((s.hits ?? []).map(async (e) => {
+			let n = t.find(({ id: t }) => t === e.space);
+			return n ? (await n.absorb([e.message])).map((t) => ({
+				space: n,
+				message: t,
+				matches: e.matches ?? []
+			})) : [];
+		}))).flat(),
+		next: s.next ?? "",
+		incomplete: s.incomplete ?? !1,
+		scope: "all"
+	};
+}
+function ev(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
+	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
+		let { content: a, sender: o, created: s } = e;
+		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Y_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		l && i.push({
+			space: n,
+			message: e,
+			matches: l
+		});
+	}
+	i.sort((e, t) => t.message.created.getTime() - e.message.created.getTime() || t.message.sequence - e.message.sequence);
+	let a = i[n - 1]?.message.created, o = a ? i.filter(({ message: e }) => e.created >= a) : i;
+	return {
+		hits: o,
+		next: a && o.length < i.length ? a.toJSON() : "",
+		incomplete: !1,
+		scope: "loaded"
+	};
+}
+// src/messaging/servicechannel.ts
+var tv = 429e5, nv = class {
+	services;
+	channel = null;
+	constructor(e) {
+		this.services = e;
+	}
+	async list() {
+		return (await this.services.transport.call("GET", "/services")).services;
+	}
+	call(e, t, n) {
+		let r = () => this.attempt(e, t, n);
+		return $(() => r().catch((e) => $g(e, "stale_channel") ? r() : Promise.reject(e)));
+	}
+	async attempt(e, t, n) {
+		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
+			this.channel === s && (this.channel = null);
+		}, { resource: l, key: u, createdAt: d } = await s.catch((e) => {
+			throw c(), e;
+		});
+		try {
+			let s = Date.now() - d;
+			if (s < 0 || s > tv) throw new i("stale_channel");
+			let c = wr(), f = {
+				resource: l,
+				key: u,
+				sender: o,
+				message: `${e}/${c}`
+			}, p = await a.seal({
+				...f,
+				purpose: "request"
+			}, {
+				operation: t,
+				age: Math.floor(s / 1e3),
+				input: n
+			}), { data: m } = await r.attempt("POST", `/services/${encodeURIComponent(e)}/requests`, {
+				id: c,
+				content: p
+			}), h = await a.open({
+				...f,
+				purpose: "response"
+			}, {
+				key: u,
+				data: m
+			});
+			if (!h) throw new i("sealed", `the response of ${e} fails authentication`);
+			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
+			return h.output;
+		} catch (e) {
+			throw $g(e, "stale_channel") && c(), e;
+		}
+	}
+	async createChannel() {
+		let { uri: e, currentKeyUri: t = "" } = await this.services.backend.kms.createResource({
+			moderated: !0,
+			count: 1
+		});
+		return {
+			resource: e,
+			key: t,
+			createdAt: Date.now()
+		};
+	}
+}, rv = "/events", iv = 2e4, av = 3e4, ov = class {
 	url;
 	transport;
 	listener;
@@ -10718,7 +10867,7 @@ var B_ = /* @__PURE__ */ new Set([
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + zg + H_, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Bg + rv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -10726,7 +10875,7 @@ var B_ = /* @__PURE__ */ new Set([
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(U_, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(iv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -10743,12 +10892,12 @@ var B_ = /* @__PURE__ */ new Set([
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(e_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(t_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(U_, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", H_, e).catch(() => null);
+		this.schedule(iv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", rv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -10759,43 +10908,43 @@ var B_ = /* @__PURE__ */ new Set([
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(e_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(t_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(W_, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(av, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, K_ = 6e5;
-async function q_({ signal: e, waiting: t }, n) {
+}, sv = 6e5;
+async function cv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(K_)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(sv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!$g(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, e_(r)));
+		if (!e_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, t_(r)));
 	}
 	throw new i("cancelled");
 }
-var J_ = class {
+var lv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await q_(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await cv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
 			if (r?.(Math.min(e.size, s * c_)), s >= d_(e.size)) return;
 			let o = await t.slice(s * c_, (s + 1) * c_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
 			}), c = await S_(e, s, o);
-			await q_(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			await cv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -10803,7 +10952,7 @@ var J_ = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await q_(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await cv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
 		return C_(e, t, new Uint8Array(r));
@@ -10811,19 +10960,19 @@ var J_ = class {
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Y_ = "image/jpeg", X_ = 640, Z_ = .8, Q_ = 50 << 20;
-async function $_(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Q_) return null;
+}, uv = "image/jpeg", dv = 640, fv = .8, pv = 50 << 20;
+async function mv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > pv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, X_ / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, dv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Y_,
-				quality: Z_
+				type: uv,
+				quality: fv
 			})
 		};
 	} catch {
@@ -10832,7 +10981,7 @@ async function $_(e) {
 		t?.close();
 	}
 }
-function ev(e) {
+function hv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -10851,7 +11000,7 @@ function ev(e) {
 	return null;
 }
 // src/messaging/upload.ts
-var tv = class {
+var gv = class {
 	name;
 	size;
 	host;
@@ -10907,7 +11056,7 @@ var tv = class {
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
 		if (this.size > s_) throw new i("file_too_large", `a file has at most ${s_} bytes`);
-		let r = await this.storeFile(e), a = await $_(this.source);
+		let r = await this.storeFile(e), a = await mv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
 			...f_(a.image.size),
 			width: a.width,
@@ -10924,16 +11073,16 @@ var tv = class {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!Qg(e, "upload_missing")) throw e;
+			if (!$g(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
 		return this.file = f_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, nv = "sotto.upload ", rv = 1728e5, iv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, _v = "sotto.upload ", vv = 1728e5, yv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), av = class {
+]), bv = class {
 	backend;
 	writer;
 	resource;
@@ -10944,15 +11093,15 @@ var tv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(nv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(_v))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < rv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < vv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === iv(e) ? __(i) : null;
+					}, a.sealed), o = i?.source === yv(e) ? __(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -10966,9 +11115,9 @@ var tv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: iv(t)
+					source: yv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(nv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(_v + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -10979,22 +11128,22 @@ var tv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(nv + e);
+			localStorage.removeItem(_v + e);
 		} catch {}
 	}
-}, ov = 50, sv = 3e5, cv = class {
+}, xv = 50, Sv = 3e5, Cv = class {
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
 		this.host = {
 			changed: n,
-			chunks: new J_(t, r.id),
-			log: new av(e, i, Ug(r)),
+			chunks: new lv(t, r.id),
+			log: new bv(e, i, Wg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new tv(this.host, e);
+		return new gv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
@@ -11008,9 +11157,9 @@ var tv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(sv) }), r = ev(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Sv) }), r = hv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Y_ });
+		let a = new Blob([n], { type: uv });
 		return this.cachePreview(e.id, a), a;
 	}
 	noteQueued(e = []) {
@@ -11018,13 +11167,13 @@ var tv = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ov && this.previews.delete(n);
+		n && this.previews.size > xv && this.previews.delete(n);
 	}
-}, lv = 1e4;
-function uv({ authId: e }, t) {
+}, wv = 1e4;
+function Tv({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var dv = class {
+var Ev = class {
 	services;
 	space;
 	current = null;
@@ -11037,14 +11186,14 @@ var dv = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Ug(this.space),
+				resource: Wg(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw Qg(e, "stale_epoch") && this.forgetKey(), e;
+				throw $g(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11053,16 +11202,16 @@ var dv = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < lv) return this.current;
-		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Ug(t));
-		if (t.peer && o.some((e) => ![t.peer, r.account].includes(uv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (this.current && Math.abs(e - this.current.fetchedAt) < wv) return this.current;
+		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Wg(t));
+		if (t.peer && o.some((e) => ![t.peer, r.account].includes(Tv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: s,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, fv = class {
+}, Dv = class {
 	services;
 	space;
 	writer;
@@ -11080,12 +11229,12 @@ var dv = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = Hg(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Hg(t) !== e) ?? !1;
+		let e = Ug(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Ug(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: uv(e, this.space),
+			account: Tv(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11107,7 +11256,7 @@ var dv = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !Qg(n, e)) throw n;
+			if (!t || !$g(n, e)) throw n;
 		};
 		t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden")), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11118,7 +11267,7 @@ var dv = class {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await t_(() => this.services.backend.kms.resource(Ug(this.space)))).authorizations;
+		return (await $(() => this.services.backend.kms.resource(Wg(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t }, n) {
 		let r = new Map(t.map((e) => [e.account, e.role])), i = new Set(n.map((e) => e.account)), a = [...r.keys()].filter((e) => !i.has(e)), o = n.filter(({ account: e, role: t }) => !r.has(e) || t === "moderator" && r.get(e) !== t);
@@ -11132,22 +11281,22 @@ var dv = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => uv(e, this.space)));
-		await t_(() => this.services.backend.kms.authorize(Ug(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => Tv(e, this.space)));
+		await $(() => this.services.backend.kms.authorize(Wg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!$g(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!e_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
-		await t_(async () => {
-			let n = (await t.resource(Ug(this.space))).authorizations.find((t) => uv(t, this.space) === e);
+		await $(async () => {
+			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => Tv(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11158,7 +11307,7 @@ var dv = class {
 		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, pv = class {
+}, Ov = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11170,7 +11319,7 @@ var dv = class {
 		this.fetchPage = e, this.changed = t;
 	}
 	get messages() {
-		return this.sorted ??= [...this.bySequence.values()].filter((e) => e.sequence >= this.floor).sort((e, t) => e.sequence - t.sequence), this.sorted;
+		return this.sorted ??= this.listKnown().filter((e) => e.sequence >= this.floor), this.sorted;
 	}
 	get loaded() {
 		return this.floor !== Infinity;
@@ -11186,6 +11335,9 @@ var dv = class {
 	find(e) {
 		return this.bySequence.get(e);
 	}
+	listKnown() {
+		return [...this.bySequence.values()].sort((e, t) => e.sequence - t.sequence);
+	}
 	merge(e) {
 		e.sequence <= this.expired && !e.deleted || (this.bySequence.get(e.sequence)?.version ?? 0) >= e.version || (this.bySequence.set(e.sequence, e), this.sorted = null);
 	}
@@ -11200,7 +11352,7 @@ var dv = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, mv = class {
+}, kv = class {
 	id;
 	resource;
 	members;
@@ -11216,7 +11368,7 @@ var dv = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Ug(t), this.path = `/spaces/${t.id}`, this.writer = new dv(e, t), this.members = new fv(e, t, this.writer), this.files = new cv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new Ev(e, t), this.members = new Dv(e, t, this.writer), this.files = new Cv(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this;
@@ -11238,7 +11390,7 @@ var dv = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new pv((t) => this.history({
+		let t = this.timelines.get(e) ?? new Ov((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11261,7 +11413,7 @@ var dv = class {
 		};
 		L_(n);
 		let r = e.revision + 1;
-		return this.absorbOne(await t_(this.writer.prepare({
+		return this.absorbOne(await $(this.writer.prepare({
 			purpose: "message",
 			message: e.id,
 			thread: e.thread,
@@ -11281,10 +11433,10 @@ var dv = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await t_(t.length === 0 ? n : this.writer.prepare(R_(e), { emoji: t }, n)));
+		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(R_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
-		return t_(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
+		return $(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
 			epoch: t,
 			content: e
 		})));
@@ -11297,6 +11449,9 @@ var dv = class {
 			...this.state,
 			notify: e
 		}, this.services.changed();
+	}
+	listLoaded() {
+		return [...this.timelines.values()].flatMap((e) => e.listKnown());
 	}
 	async submit({ id: e, thread: t, content: n }) {
 		return this.absorbOne(await this.writer.prepare({
@@ -11340,7 +11495,7 @@ var dv = class {
 		this.services.changed();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => t_(() => z_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => z_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11367,16 +11522,17 @@ var dv = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, hv = (e) => e.map((e) => ({
+}, Av = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), gv = class e {
+})), jv = class e {
 	account;
 	directory;
 	outbox;
 	activity;
 	services;
 	socket;
+	channel;
 	followers = /* @__PURE__ */ new Map();
 	listeners = {
 		change: /* @__PURE__ */ new Set(),
@@ -11394,18 +11550,18 @@ var dv = class {
 			backend: e,
 			transport: new n_(e),
 			changed: t
-		}, this.directory = new a_(this.services), this.outbox = new V_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new G_(e.origin, this.services.transport, {
+		}, this.channel = new nv(this.services), this.directory = new a_(this.services), this.outbox = new V_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new ov(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new qg(this.socket, t);
+		}), this.activity = new Jg(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw Qg(e, "not_found") ? new i("no_messaging") : e;
+			throw $g(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -11424,11 +11580,11 @@ var dv = class {
 		return this.followers.get(e)?.space;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await t_(() => r.createResource({
+		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await $(() => r.createResource({
 			authIds: t,
 			moderated: n,
 			count: 1
-		})), s = await t_(() => i.seal({
+		})), s = await $(() => i.seal({
 			purpose: "title",
 			resource: a,
 			key: o,
@@ -11439,13 +11595,13 @@ var dv = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: hv(t)
+			members: Av(t)
 		});
 	}
 	async openDirect(e) {
 		let t = this.spaces.find((t) => t.info.peer === e);
 		if (t) return t;
-		let { uri: n } = await t_(() => this.services.backend.kms.createResource({
+		let { uri: n } = await $(() => this.services.backend.kms.createResource({
 			authIds: [e],
 			moderated: !0,
 			count: 1
@@ -11453,7 +11609,7 @@ var dv = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: hv([e])
+			members: Av([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
@@ -11466,6 +11622,9 @@ var dv = class {
 			content: n,
 			error: ""
 		}), e.files.noteQueued(n.files), r;
+	}
+	search(e) {
+		return Q_(this.channel, this.spaces, e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11506,8 +11665,8 @@ var dv = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Vg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new mv(this.services, e), r = new o_(n, this.started ? {
+		if (!Hg(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new kv(this.services, e), r = new o_(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11541,11 +11700,11 @@ var dv = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), e_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), t_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			Qg(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			$g(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -11561,7 +11720,7 @@ var dv = class {
 			}
 		}
 	}
-}, _v = 4096, vv = class {
+}, Mv = 4096, Nv = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -11588,7 +11747,7 @@ var dv = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= _v && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Mv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
 			key: await k_(t)
 		})), i.set(e, o));
@@ -11600,7 +11759,7 @@ var dv = class {
 			throw t;
 		}
 	}
-}, yv = class {
+}, Pv = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -11660,21 +11819,21 @@ var dv = class {
 	}
 };
 // sdk/src/messaging.ts
-async function bv({ server: e, credentials: t, identityFingerprint: n }) {
-	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Fg(a);
+async function Fv({ server: e, credentials: t, identityFingerprint: n }) {
+	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Ig(a);
 	if (n) {
-		let e = await c.get("trust") ?? await og(s);
+		let e = await c.get("trust") ?? await sg(s);
 		if (!e) throw new i("no_accounts");
-		await c.put("trust", await ag(e, n));
+		await c.put("trust", await og(e, n));
 	}
 	let l = new BroadcastChannel(a), u = {
-		state: wg,
+		state: Tg,
 		device: "",
 		client: null
-	}, d = new Og({
+	}, d = new kg({
 		origin: r,
 		vault: c,
-		deviceName: Ng(navigator.userAgent),
+		deviceName: Pg(navigator.userAgent),
 		fetch: s,
 		alone: o("account"),
 		tell: () => l.postMessage(""),
@@ -11687,12 +11846,12 @@ async function bv({ server: e, credentials: t, identityFingerprint: n }) {
 		await d.signIn(e, n);
 	}
 	u.device = u.state.device;
-	let f = await gv.start({
+	let f = await jv.start({
 		origin: r,
 		agent: d,
 		account: await d.accountName(),
-		keyring: new vv(() => d.keys()),
-		outbox: new yv(c, o("outbox")),
+		keyring: new Nv(() => d.keys()),
+		outbox: new Pv(c, o("outbox")),
 		kms: {
 			resource: async (e) => (await d.keys()).resource(e),
 			createResource: async (e) => (await d.keys()).createResource(e),
@@ -11704,4 +11863,4 @@ async function bv({ server: e, credentials: t, identityFingerprint: n }) {
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
 	return f;
 }
-export { i as Failure, pg as Meeting, r as SottoRoom, bv as connectMessaging, fg as join };
+export { i as Failure, mg as Meeting, r as SottoRoom, Fv as connectMessaging, pg as join, J_ as locateMatches };

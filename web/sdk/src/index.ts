@@ -18,10 +18,13 @@ export type { Attachment, Preview, StoredFile } from '../../src/messaging/attach
 export type { Draft, MessagingClient, MessagingEvents, NewGroup } from '../../src/messaging/client';
 export type { Directory, Person } from '../../src/messaging/directory';
 export type { Files } from '../../src/messaging/files';
+export { locateMatches } from '../../src/messaging/matches';
+export type { TextRange } from '../../src/messaging/matches';
 export type { Member, Members } from '../../src/messaging/members';
 export type { Content, Message } from '../../src/messaging/message';
 export type { Outbox } from '../../src/messaging/outbox';
 export type { OutboxEntry } from '../../src/messaging/outboxstore';
+export type { SearchHit, SearchQuery, SearchResults } from '../../src/messaging/search';
 export type { PageRequest, Space, SpaceInfo } from '../../src/messaging/space';
 export type { Page, Timeline } from '../../src/messaging/timeline';
 export type { Upload, UploadState } from '../../src/messaging/upload';

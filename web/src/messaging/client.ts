@@ -9,6 +9,9 @@ import { Follower } from './follower';
 import { checkContent } from './message';
 import type { Content, Message } from './message';
 import { Outbox } from './outbox';
+import { searchMessages } from './search';
+import type { SearchQuery, SearchResults } from './search';
+import { ServiceChannel } from './servicechannel';
 import type { Services } from './services';
 import { EventSocket } from './socket';
 import { Space } from './space';
@@ -59,6 +62,7 @@ export class MessagingClient {
   /** @internal */
   readonly services: Services;
   private readonly socket: EventSocket;
+  private readonly channel: ServiceChannel;
   private readonly followers = new Map<string, Follower>();
   private readonly listeners: Listeners = { change: new Set(), message: new Set(), left: new Set() };
   private resyncTimer: ReturnType<typeof setTimeout> | undefined;
@@ -71,6 +75,7 @@ export class MessagingClient {
     const changed = (): void => this.scheduleChange();
     this.account = backend.account;
     this.services = { backend, transport: new Transport(backend), changed };
+    this.channel = new ServiceChannel(this.services);
     this.directory = new Directory(this.services);
     this.outbox = new Outbox(backend.outbox, async (entry) => (await this.fetchSpace(entry.space)).submit(entry), changed);
     this.socket = new EventSocket(backend.origin, this.services.transport, {
@@ -141,6 +146,11 @@ export class MessagingClient {
     await this.outbox.add({ id, space: space.id, thread, content, error: '' });
     space.files.noteQueued(content.files);
     return id;
+  }
+
+  /** Searches the account's spaces. A new message can be found shortly after it is sent. */
+  search(query: SearchQuery): Promise<SearchResults> {
+    return searchMessages(this.channel, this.spaces, query);
   }
 
   /** Replaces the connection at once. Call it when the network has changed. */

@@ -10,11 +10,11 @@ const tagBytes = 16;
 
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
-  purpose: 'message' | 'title' | 'reactions' | 'upload';
+  purpose: 'message' | 'title' | 'reactions' | 'upload' | 'request' | 'response';
   resource: string;
   key: string;
   sender: string;
-  /** The message ID. For reactions it is the target's sender, a slash and its ID. */
+  /** The message ID. For reactions it is the target's sender, a slash and its ID; for a service, its name, a slash and the request ID. */
   message?: string;
   thread?: number;
   revision?: number;

@@ -157,6 +157,11 @@ export class Space {
     this.services.changed();
   }
 
+  /** @internal Returns the messages of all timelines. */
+  listLoaded(): Message[] {
+    return [...this.timelines.values()].flatMap((timeline) => timeline.listKnown());
+  }
+
   /** @internal Makes one attempt to send an entry of the outbox. */
   async submit({ id, thread, content }: OutboxEntry): Promise<Message> {
     return this.absorbOne(await this.writer.prepare<wire.Message>({ purpose: 'message', message: id, thread }, content,

@@ -29,7 +29,7 @@ export class Timeline {
 
   /** The messages in ascending order. */
   get messages(): readonly Message[] {
-    this.sorted ??= [...this.bySequence.values()].filter((m) => m.sequence >= this.floor).sort((a, b) => a.sequence - b.sequence);
+    this.sorted ??= this.listKnown().filter((m) => m.sequence >= this.floor);
     return this.sorted;
   }
 
@@ -53,6 +53,11 @@ export class Timeline {
   /** Returns a message that has been loaded or has changed, even if it precedes `messages`. */
   find(sequence: number): Message | undefined {
     return this.bySequence.get(sequence);
+  }
+
+  /** @internal Returns all messages that `find` knows, in ascending order and possibly with gaps. */
+  listKnown(): Message[] {
+    return [...this.bySequence.values()].sort((a, b) => a.sequence - b.sequence);
   }
 
   /** @internal Keeps the state with the highest version. */

@@ -23,8 +23,10 @@ export interface Part {
   close?(): void;
 }
 
-export function pathOfSpace(space: string, thread = 0): string {
-  return `/messages/${space}${thread ? `?thread=${thread}` : ''}`;
+/** `message` is the sequence number to open the space or the thread at. */
+export function pathOfSpace(space: string, thread = 0, message = 0): string {
+  const query = [thread && `thread=${thread}`, message && `message=${message}`].filter(Boolean).join('&');
+  return `/messages/${space}${query && `?${query}`}`;
 }
 
 /** Waits for a user's action, shows a notice if it fails, and reports whether it succeeded. */

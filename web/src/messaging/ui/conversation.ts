@@ -79,7 +79,7 @@ export class Conversation implements Part {
   private readonly stopAnnouncing: () => void;
   private membersTimer: ReturnType<typeof setTimeout> | undefined;
   /** `shows` is a thread's first sequence number, or the details. */
-  private panel: { shows: number | 'details'; element: HTMLElement; part: Part } | null = null;
+  private panel: { shows: number | 'details'; element: HTMLElement; part: Part; list?: MessageList } | null = null;
   private thread = 0;
   private closed = false;
 
@@ -105,6 +105,13 @@ export class Conversation implements Part {
     if (thread === this.thread) return;
     this.thread = thread;
     this.setPanel(thread || null);
+  }
+
+  /** Shows a message of the space or of the open thread, whose first message the space then shows. */
+  reveal(sequence: number): void {
+    if (this.panel?.shows === 'details') this.setPanel(null);
+    this.main.list.reveal(this.thread || sequence);
+    this.panel?.list?.reveal(sequence);
   }
 
   focus(): void {
@@ -164,7 +171,7 @@ export class Conversation implements Part {
     const closeButton = iconButton('close', t('control.close'), 'close-panel', dismiss);
     const element = h('div', { class: 'msg-panel' }, h('header', { class: 'msg-bar' }, h('h2', {}, title), closeButton), part.element);
     element.addEventListener('keydown', (e) => { if (e.key === 'Escape' && !isComposing(e)) dismiss(); });
-    this.panel = { shows, element, part };
+    this.panel = { shows, element, part, list: thread?.list };
     this.element.append(element);
     if (thread && !hasTouchKeyboard()) thread.composer.focus();
     else closeButton.focus();

@@ -6,6 +6,7 @@ import type { Text } from '../../i18n';
 import { describeError, m } from '../../text/messaging';
 import { h, setChildren, setText } from '../../ui/dom';
 import { icon } from '../../ui/icons';
+import { Excerpt } from '../excerpt';
 import type { Message } from '../message';
 import type { OutboxEntry } from '../outboxstore';
 import type { Timeline } from '../timeline';
@@ -34,10 +35,14 @@ export class MessageList implements Part {
   readonly element: HTMLElement;
   private readonly host: RowHost;
   private readonly thread: number;
-  private readonly timeline: Timeline;
+  /** An excerpt replaces the latest messages while the list shows an old one. */
+  private timeline: Timeline | Excerpt;
+  /** The message that the list was opened at. */
+  private target = { sequence: 0, shown: true };
   private readonly rows = h('div');
   private readonly top = h('p', { class: 'msg-notice' });
   private readonly older = textButton(m('loadOlder'), 'load-older', () => this.loadOlder());
+  private readonly newer = textButton(m('loadNewer'), 'load-newer', () => this.loadNewer());
   private readonly receipts = h('p', { class: 'msg-receipts' });
   private readonly jump = h('button', { class: 'button small msg-jump', type: 'button', hidden: true, data: { action: 'latest' } }, icon('down'), m('jumpToLatest'));
   private readonly scroller: HTMLElement;
@@ -57,7 +62,7 @@ export class MessageList implements Part {
     this.timeline = host.space.timeline(thread);
     const { read, sequence } = host.space.info;
     this.unread = { after: read, until: thread ? 0 : sequence };
-    const content = h('div', { class: 'msg-content' }, h('div', { class: 'msg-top' }, this.top, this.older), this.rows, this.receipts);
+    const content = h('div', { class: 'msg-content' }, h('div', { class: 'msg-top' }, this.top, this.older), this.rows, h('div', { class: 'msg-top msg-bottom' }, this.newer), this.receipts);
     this.scroller = h('div', {
       class: 'msg-scroller', role: 'region', label: m(thread ? 'thread' : 'history'), tabIndex: 0,
       on: { scroll: () => this.handleScroll(), keydown: (e) => this.handleKey(e) },
@@ -84,19 +89,55 @@ export class MessageList implements Part {
     setText(this.top, this.error ? describeError(this.error) : !timeline.loaded ? m('loading') : timeline.more || this.thread ? raw('') : m('beginning'));
     this.older.hidden = !this.error && (!timeline.loaded || !timeline.more);
     setText(this.older, m(this.error ? 'retry' : 'loadOlder'));
+    this.newer.hidden = this.reachesEnd || !timeline.loaded;
     setText(this.receipts, this.describeReaders());
     if (anchor?.isConnected && Math.abs(anchor.offsetTop - offset - scroller.scrollTop) > 1) scroller.scrollTop = anchor.offsetTop - offset;
     else if (this.pinned) scroller.scrollTop = scroller.scrollHeight;
     if (!this.positioned && timeline.loaded && scroller.offsetParent) this.scrollToUnread();
+    if (this.target.sequence) this.markTarget();
+  }
+
+  /** Scrolls to a message and marks it. */
+  reveal(sequence: number): void {
+    this.target = { sequence, shown: false };
+    this.positioned = true;
+    this.setPinned(false);
+    if (!this.timeline.messages.some((message) => message.sequence === sequence)) this.showTimeline(new Excerpt(this.host.space, this.thread, sequence));
   }
 
   scrollToEnd(): void {
+    this.target.shown = true;
+    if (!this.reachesEnd) this.showTimeline(this.host.space.timeline(this.thread));
     this.scroller.scrollTop = this.scroller.scrollHeight;
     this.setPinned(true);
   }
 
   close(): void {
     this.resizes.disconnect();
+  }
+
+  private get reachesEnd(): boolean {
+    return !(this.timeline instanceof Excerpt) || this.timeline.reachesEnd;
+  }
+
+  private showTimeline(timeline: Timeline | Excerpt): void {
+    this.timeline = timeline;
+    this.loading = false;
+    this.error = '';
+    this.loadOlder(!timeline.loaded);
+    this.host.context.redraw();
+  }
+
+  private markTarget(): void {
+    const { target, scroller } = this;
+    const rows = this.listRows();
+    const found = rows.find((row) => row.dataset['sequence'] === String(target.sequence));
+    for (const row of rows) row.classList.toggle('found', row === found);
+    if (target.shown || !this.timeline.loaded || !scroller.offsetParent) return;
+    target.shown = true;
+    if (found) scroller.scrollTop = found.offsetTop - Math.max(0, scroller.clientHeight - found.offsetHeight) / 2;
+    else this.host.context.app.notice(describeError('not_found'), 'warn');
+    this.handleScroll();
   }
 
   private scrollToUnread(): void {
@@ -115,16 +156,29 @@ export class MessageList implements Part {
 
   private handleScroll(): void {
     const { scrollTop, scrollHeight, clientHeight } = this.scroller;
-    this.setPinned(scrollHeight - scrollTop - clientHeight < bottomSlackPixels);
+    const below = scrollHeight - scrollTop - clientHeight;
+    if (!this.target.shown || !this.timeline.loaded) return;
+    this.setPinned(this.reachesEnd && below < bottomSlackPixels);
     if (scrollTop < preloadPixels && !this.error) this.loadOlder();
+    if (below < preloadPixels && !this.error) this.loadNewer();
   }
 
   private loadOlder(needed = this.timeline.more): void {
-    const { space, context } = this.host;
+    const { space } = this.host;
     const lacksRoot = this.thread > 0 && !space.timeline().find(this.thread);
     if (this.loading || (!needed && !lacksRoot)) return;
+    this.awaitPage(Promise.all([needed && this.timeline.loadOlder(), lacksRoot && space.fetchMessage(this.thread)]));
+  }
+
+  private loadNewer(): void {
+    if (!this.loading && this.timeline instanceof Excerpt && !this.reachesEnd) this.awaitPage(this.timeline.loadNewer());
+  }
+
+  private awaitPage(page: Promise<unknown>): void {
+    const { timeline, host: { context } } = this;
     this.loading = true;
-    void Promise.all([needed && this.timeline.loadOlder(), lacksRoot && space.fetchMessage(this.thread)]).then(() => '', (e: unknown) => failureOf(e).code).then((error) => {
+    void page.then(() => '', (e: unknown) => failureOf(e).code).then((error) => {
+      if (timeline !== this.timeline) return;
       this.loading = false;
       this.error = error;
       context.redraw();
@@ -171,7 +225,7 @@ export class MessageList implements Part {
       day = created.toDateString();
       items.push({ key: String(sequence), message, continued: continues(sender, created.getTime()) });
     }
-    for (const entry of client.outbox.entries) {
+    for (const entry of this.reachesEnd ? client.outbox.entries : []) {
       if (entry.space === space.id && entry.thread === this.thread && !stored.has(entry.id)) items.push({ key: entry.id, entry, continued: continues(client.account, Date.now()) });
     }
     return items;
@@ -189,7 +243,7 @@ export class MessageList implements Part {
   private describeReaders(): Text {
     const { space, context: { client } } = this.host;
     const last = this.timeline.messages.at(-1);
-    if (this.thread || last?.kind !== 'text') return raw('');
+    if (this.thread || !this.reachesEnd || last?.kind !== 'text') return raw('');
     const readers = (space.members.current ?? []).filter(({ account, read }) => read >= last.sequence && account !== client.account && account !== last.sender);
     if (readers.length > maxNamedReaders) return m('seenByCount', { count: readers.length });
     return readers.length > 0 ? m('seenBy', { names: listNames(client, readers.map(({ account }) => account)) }) : raw('');

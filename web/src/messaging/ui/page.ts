@@ -1,6 +1,7 @@
 // The entry point of the lazily loaded messages page: it waits for the sign-in and the client.
 
 import './messaging.css';
+import './search.css';
 import { corner } from '../../account/corner';
 import { failureOf } from '../../api';
 import type { App } from '../../app';

@@ -19,7 +19,7 @@ import { needsAttention } from './notifications';
 import { searchPeople } from './peoplesearch';
 import { describePerson } from './suggestions';
 
-export function sidebar(context: Context, selected: () => string): Part {
+export function sidebar(context: Context, selected: () => string, searchMessages: (text: string) => void): Part {
   const { app, client } = context;
   const home = link(app, '/', 'brand', logo());
   home.ariaLabel = home.title = t('app.name');
@@ -33,9 +33,11 @@ export function sidebar(context: Context, selected: () => string): Part {
   const people = h('ul');
   const peopleHead = h('h2', { hidden: true }, m('searchPeople'));
   const status = h('p', { class: 'help', role: 'status' });
-  const results = h('div', { class: 'msg-spaces' }, spaces, peopleHead, people, status);
+  const findLabel = h('span', { class: 'msg-name' });
+  const find = h('button', { class: 'msg-person msg-find-messages', type: 'button', data: { action: 'find-messages' }, on: { click: () => searchMessages(query.value) } }, icon('search'), findLabel);
+  const results = h('div', { class: 'msg-spaces' }, spaces, peopleHead, people, find, status);
   const element = h('nav', { class: 'msg-sidebar', label: m('spaces') },
-    h('header', { class: 'msg-bar' }, home, h('h1', {}, m('title')), create, createMenu),
+    h('header', { class: 'msg-bar' }, home, h('h1', {}, m('title')), iconButton('search', m('searchMessages'), 'search-messages', () => searchMessages('')), create, createMenu),
     h('div', { class: 'search' }, icon('search'), query), results, h('footer', {}, corner(app), languageChoice(app)));
   const rows = new PartCache<Part>();
   let searchStatus: Text | null = null;
@@ -59,7 +61,7 @@ export function sidebar(context: Context, selected: () => string): Part {
   results.addEventListener('click', (e) => { if (query.value && (e.target as Element).closest('a, button')) setQuery(''); });
   element.addEventListener('keydown', (e) => {
     if (isComposing(e) || e.altKey) return;
-    const stops = [query, ...results.querySelectorAll<HTMLElement>('a, button')];
+    const stops = [query, ...results.querySelectorAll<HTMLElement>('a, button:not([hidden])')];
     const at = stops.indexOf(e.target as HTMLElement);
     if (at === 0 && e.key === 'Enter' && query.value) stops[1]?.click();
     else if (at >= 0 && (e.key === 'ArrowDown' || e.key === 'ArrowUp')) stops[at + (e.key === 'ArrowDown' ? 1 : -1)]?.focus();
@@ -69,6 +71,8 @@ export function sidebar(context: Context, selected: () => string): Part {
 
   function update(): void {
     const matching = listMatching();
+    find.hidden = !query.value.trim();
+    setText(findLabel, m('searchFor', { text: query.value.trim() }));
     setChildren(spaces, rows.sync(matching, (space) => space.id, (space) => spaceRow(context, space, selected)).map((row) => row.element));
     setText(status, matching.length > 0 ? raw('') : query.value ? searchStatus ?? raw('') : m('noSpaces'));
   }

@@ -12,14 +12,18 @@ import { Conversation } from './conversation';
 import { openDirectDialog, openGroupDialog } from './dialogs';
 import { pendingRow } from './messagerow';
 import { needsAttention } from './notifications';
+import { SearchPanel } from './searchpanel';
 import { sidebar } from './sidebar';
 
 const offlineGraceMs = 1500;
 const maxPeersWatched = 100;
 
-function readAddress(): { space: string; thread: number } {
-  const thread = Number(new URLSearchParams(location.search).get('thread'));
-  return { space: location.pathname.split('/')[2] ?? '', thread: Number.isSafeInteger(thread) && thread > 0 ? thread : 0 };
+function readAddress(): { space: string; thread: number; message: number } {
+  const readSequence = (name: string): number => {
+    const value = Number(new URLSearchParams(location.search).get(name));
+    return Number.isSafeInteger(value) && value > 0 ? value : 0;
+  };
+  return { space: location.pathname.split('/')[2] ?? '', thread: readSequence('thread'), message: readSequence('message') };
 }
 
 /** Fills the place of a conversation. It also offers the unsent messages of spaces that the user has left. */
@@ -50,13 +54,22 @@ export function workspace(app: App, client: MessagingClient): Part {
     frame ||= requestAnimationFrame(update);
   };
   const context: Context = { app, client, redraw };
-  const list = sidebar(context, () => readAddress().space);
+  const list = sidebar(context, () => readAddress().space, showSearch);
   const empty = placeholder(context);
   const offline = h('p', { class: 'msg-banner', hidden: true }, icon('warning'), m('offline'));
   const columns = h('div', { class: 'msg-columns' });
   const element = h('div', { class: 'msg-workspace' }, h('div', { role: 'status' }, offline), columns);
   let conversation: Conversation | null = null;
+  let search: SearchPanel | null = null;
   let offlineTimer: ReturnType<typeof setTimeout> | undefined;
+
+  /** Replaces the sidebar by a search for the text, or with null restores it. */
+  function showSearch(text: string | null): void {
+    search?.close();
+    search = text === null ? null : new SearchPanel(context, text, () => showSearch(null));
+    update();
+    (search ?? list.element.querySelector<HTMLElement>('[data-action="search-messages"]'))?.focus();
+  }
 
   // The title names no space, because browsers keep titles in their history.
   function drawTitle(): void {
@@ -86,10 +99,14 @@ export function workspace(app: App, client: MessagingClient): Part {
       conversation?.close();
       conversation = space ? new Conversation(context, space) : null;
     }
-    setChildren(columns, [list.element, (conversation ?? empty).element]);
+    setChildren(columns, [(search ?? list).element, (conversation ?? empty).element]);
     columns.classList.toggle('open', conversation !== null);
     conversation?.showThread(address.thread);
-    for (const part of [list, conversation ?? empty]) part.update();
+    if (conversation && address.message) {
+      conversation.reveal(address.message);
+      history.replaceState(null, '', pathOfSpace(address.space, address.thread)); // so that the same link works again
+    }
+    for (const part of [search ?? list, conversation ?? empty]) part.update();
     if (switched) conversation?.focus();
     const peers = client.spaces.map(({ info }) => info.peer).filter(Boolean).slice(0, maxPeersWatched);
     client.activity.followPresence([...peers, ...space?.members.current?.map(({ account }) => account) ?? []]);
@@ -100,7 +117,7 @@ export function workspace(app: App, client: MessagingClient): Part {
   function handleShortcut(e: KeyboardEvent): void {
     if (isComposing(e) || document.querySelector('dialog[open]')) return;
     if ((e.ctrlKey || e.metaKey) && e.key === 'k') {
-      list.element.querySelector('input')?.focus();
+      (search ?? list).element.querySelector('input')?.focus();
     } else if (e.altKey && (e.key === 'ArrowUp' || e.key === 'ArrowDown')) {
       const { spaces } = client;
       const next = spaces[spaces.findIndex(({ id }) => id === readAddress().space) + (e.key === 'ArrowUp' ? -1 : 1)];
@@ -119,6 +136,7 @@ export function workspace(app: App, client: MessagingClient): Part {
       unsubscribe();
       clearTimeout(offlineTimer);
       conversation?.close();
+      search?.close();
       client.activity.followPresence([]);
       document.title = t('app.name');
     },

@@ -1,0 +1,51 @@
+// Finds words in text, regardless of case and of character width.
+
+const wordCharacter = '[\\p{Script=Latin}\\p{Nd}]';
+const startsAsWord = new RegExp(`^${wordCharacter}`, 'u');
+const endsAsWord = new RegExp(`${wordCharacter}$`, 'u');
+// NFKC composes a character with the marks that follow it, including half-width voicing marks.
+const characterWithMarks = /[^][\p{M}\uff9e\uff9f]*/gu;
+
+const fold = (text: string): string => text.normalize('NFKC').toLowerCase().replaceAll('ς', 'σ');
+const escapePattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+/** A part of a text, in UTF-16 code units. `end` is exclusive. */
+export interface TextRange {
+  /** The first position. */
+  readonly start: number;
+  /** The position after the last. */
+  readonly end: number;
+}
+
+/** Locates the `matches` of a search hit in a text. The ranges are in order and do not overlap. */
+export function locateMatches(text: string, matches: readonly string[]): TextRange[] {
+  const patterns = matches.map(fold).filter(Boolean).sort((a, b) => b.length - a.length).map((word) =>
+    (startsAsWord.test(word) ? `(?<!${wordCharacter})` : '') + escapePattern(word) + (endsAsWord.test(word) ? `(?!${wordCharacter})` : ''));
+  if (patterns.length === 0) return [];
+  let folded = '';
+  const sources: TextRange[] = []; // of each code unit of `folded`
+  for (const { 0: character, index } of text.matchAll(characterWithMarks)) {
+    folded += fold(character);
+    while (sources.length < folded.length) sources.push({ start: index, end: index + character.length });
+  }
+  const ranges: TextRange[] = [];
+  for (const { 0: word, index } of folded.matchAll(new RegExp(patterns.join('|'), 'gu'))) {
+    const { start } = sources[index]!;
+    const merged = start <= (ranges.at(-1)?.end ?? -1) ? ranges.pop() : undefined;
+    ranges.push({ start: merged?.start ?? start, end: sources[index + word.length - 1]!.end });
+  }
+  return ranges;
+}
+
+/**
+ * Returns the words of a text that match a query without stemming, or null unless all its terms occur.
+ * A Latin term matches the start of a word, and any other a substring.
+ */
+export function matchLiterally(text: string, query: string): string[] | null {
+  const folded = fold(text);
+  const found = fold(query).split(/\s+/).filter(Boolean).map((term) => {
+    const pattern = (startsAsWord.test(term) ? `(?<!${wordCharacter})` : '') + escapePattern(term) + (endsAsWord.test(term) ? `${wordCharacter}*` : '');
+    return folded.match(new RegExp(pattern, 'gu')) ?? [];
+  });
+  return found.length > 0 && found.every((words) => words.length > 0) ? [...new Set(found.flat())] : null;
+}

@@ -1,0 +1,97 @@
+// Searches messages through the search service or, without consent, among those that are loaded.
+
+import { Failure } from '../api';
+import { matchLiterally } from './matches';
+import type { Message } from './message';
+import type { ServiceChannel } from './servicechannel';
+import type { Space } from './space';
+import { hasCode } from './transport';
+import type * as wire from './wire';
+
+const maxQueryBytes = 1024;
+const maxHits = 50;
+
+/** Selects the messages that have all words of `text`. */
+export interface SearchQuery {
+  /** At most 1024 bytes and 32 words. */
+  readonly text: string;
+  /** The ID of a space. By default, all spaces that the account belongs to now. */
+  readonly space?: string;
+  /** The sender's account. */
+  readonly sender?: string;
+  /** Only earlier messages match: a time, or the `next` of the previous page. */
+  readonly before?: Date | string;
+  /** 1 to 50. The default is 20. */
+  readonly limit?: number;
+}
+
+/** A message that matches a query. */
+export interface SearchHit {
+  /** The space of the message. */
+  readonly space: Space;
+  /** The message. */
+  readonly message: Message;
+  /** The matching words of its text and file names, for {@link locateMatches}. */
+  readonly matches: readonly string[];
+}
+
+/** A page of hits. */
+export interface SearchResults {
+  /** Newest first. */
+  readonly hits: readonly SearchHit[];
+  /** The `before` of the next page, or empty if there is none. */
+  readonly next: string;
+  /** Whether the query reached the service's work limit, so that matches may be missing. */
+  readonly incomplete: boolean;
+  /**
+   * `loaded`: the organization has not enabled search, so only the messages in this client's timelines
+   * were searched, without inflected forms.
+   */
+  readonly scope: 'all' | 'loaded';
+}
+
+interface Output { hits: { space: string; message: wire.Message; matches: string[] | null }[] | null; next?: string; incomplete?: boolean }
+
+/** `spaces` are those of the account. */
+export async function searchMessages(channel: ServiceChannel, spaces: readonly Space[], query: SearchQuery): Promise<SearchResults> {
+  const { text, limit = 20 } = query;
+  if (new TextEncoder().encode(text).length > maxQueryBytes) throw new Failure('too_large', `a query has at most ${maxQueryBytes} bytes`);
+  if (!Number.isInteger(limit) || limit < 1 || limit > maxHits) throw new Failure('bad_request', `limit must be 1 to ${maxHits}`);
+  if (query.before && Number.isNaN(new Date(query.before).getTime())) throw new Failure('bad_request', 'before is not a valid time');
+  try {
+    // Asking first avoids a KMS resource for a channel that no service would read.
+    if ((await channel.list()).includes('search')) return await searchIndex(channel, spaces, { ...query, limit });
+  } catch (e) {
+    if (!hasCode(e, 'no_consent')) throw e;
+  }
+  return searchLoaded(spaces, query, limit);
+}
+
+async function searchIndex(channel: ServiceChannel, spaces: readonly Space[], { text, space, sender, before, limit }: SearchQuery): Promise<SearchResults> {
+  const output = await channel.call<Output>('search', 'query', { text, space, sender, before: before || undefined, limit });
+  const hits = await Promise.all((output.hits ?? []).map(async (hit): Promise<SearchHit[]> => {
+    const found = spaces.find(({ id }) => id === hit.space);
+    if (!found) return [];
+    return (await found.absorb([hit.message])).map((message) => ({ space: found, message, matches: hit.matches ?? [] }));
+  }));
+  return { hits: hits.flat(), next: output.next ?? '', incomplete: output.incomplete ?? false, scope: 'all' };
+}
+
+function searchLoaded(spaces: readonly Space[], query: SearchQuery, limit: number): SearchResults {
+  const before = query.before ? new Date(query.before).getTime() : Infinity;
+  const hits: SearchHit[] = [];
+  for (const space of spaces.filter(({ id }) => !query.space || id === query.space)) {
+    for (const message of space.listLoaded()) {
+      const { content, sender, created } = message;
+      if (!content || created.getTime() >= before || (query.sender && sender !== query.sender)) continue;
+      const names = (content.files ?? []).map(({ name }) => name);
+      const matches = matchLiterally([content.text.replace(/<@[^\s<>]+>/g, ' '), ...names].join('\n'), query.text);
+      if (matches) hits.push({ space, message, matches });
+    }
+  }
+  hits.sort((a, b) => b.message.created.getTime() - a.message.created.getTime() || b.message.sequence - a.message.sequence);
+  // A page ends with all hits of its last millisecond, which the next page excludes.
+  const last = hits[limit - 1]?.message.created;
+  const page = last ? hits.filter(({ message }) => message.created >= last) : hits;
+  return { hits: page, next: last && page.length < hits.length ? last.toJSON() : '', incomplete: false, scope: 'loaded' };
+}
