@@ -11,12 +11,14 @@
 package messaging
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/ed25519"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -151,30 +153,36 @@ func (c *Client) Identity() *identity.Client { return c.identity }
 // KMS returns the client of the key service.
 func (c *Client) KMS() *kms.Client { return c.keys.kms }
 
-// Person is an entry of the organization's directory.
-type Person struct{ Account, Name, Email string }
+// Person is an entry of the organization's directory, or of a federated one.
+type Person struct {
+	Account, Name, Email string
+	// Organization is the name that a federated organization gives itself; empty for the own. Only
+	// the domain of Account is verified.
+	Organization string
+}
 
 // FindPeople returns up to 20 active accounts of the organization whose name or address contains
-// the text.
+// the text. A whole address also finds an account of a federated installation.
 func (c *Client) FindPeople(ctx context.Context, text string) ([]Person, error) {
 	return c.readDirectory(ctx, http.MethodGet, "/v1/directory?search="+url.QueryEscape(text), nil)
 }
 
-// LookUpPeople returns the entries of accounts. Deleted accounts and those of other organizations
-// are omitted.
+// LookUpPeople returns the entries of accounts. Deleted accounts, and those of organizations that
+// are not federated or do not respond, are omitted.
 func (c *Client) LookUpPeople(ctx context.Context, accounts ...string) (people []Person, err error) {
-	var ids []string
+	byDomain := map[string][]string{}
 	for _, account := range accounts {
-		if id, ours := strings.CutSuffix(account, "@"+wire.DomainOf(c.account)); ours {
-			ids = append(ids, id)
-		}
+		domain := wire.DomainOf(account)
+		byDomain[domain] = append(byDomain[domain], strings.TrimSuffix(account, "@"+wire.DomainOf(c.account)))
 	}
-	for chunk := range slices.Chunk(ids, identitywire.MaxDirectoryLookup) {
-		found, err := c.readDirectory(ctx, http.MethodPost, "/v1/directory/lookup", identitywire.DirectoryLookup{IDs: chunk})
-		if err != nil {
-			return nil, err
+	for _, domain := range slices.Sorted(maps.Keys(byDomain)) {
+		for chunk := range slices.Chunk(byDomain[domain], identitywire.MaxDirectoryLookup) {
+			found, err := c.readDirectory(ctx, http.MethodPost, "/v1/directory/lookup", identitywire.DirectoryLookup{IDs: chunk})
+			if err != nil && (!c.isForeign(domain) || ctx.Err() != nil) {
+				return nil, err
+			}
+			people = append(people, found...)
 		}
-		people = append(people, found...)
 	}
 	return people, nil
 }
@@ -185,7 +193,7 @@ func (c *Client) readDirectory(ctx context.Context, method, path string, in any)
 		return nil, err
 	}
 	for _, e := range directory.Entries {
-		people = append(people, Person{wire.AccountName(e.ID, wire.DomainOf(c.account)), e.Name, e.Email})
+		people = append(people, Person{wire.AccountName(e.ID, cmp.Or(e.Domain, wire.DomainOf(c.account))), e.Name, e.Email, e.Organization})
 	}
 	return people, nil
 }

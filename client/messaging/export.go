@@ -120,7 +120,7 @@ func (e *exporter) writeManifest(ctx context.Context) error {
 		return err
 	}
 	for _, person := range people {
-		e.manifest.People = append(e.manifest.People, exportPerson(person))
+		e.manifest.People = append(e.manifest.People, exportPerson{person.Account, person.Name, person.Email})
 	}
 	encoder, err := e.createJSONEntry("export.json")
 	if err != nil {

@@ -47,6 +47,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	if err := m.space.client.api.call(ctx, http.MethodGet, m.space.path()+"/members", nil, &routed); err != nil {
 		return nil, err
 	}
+	removed := m.completeDepartures(ctx, routed.Departed)
 	resource, err := m.space.fetchResource(ctx)
 	if err != nil {
 		return nil, err
@@ -57,11 +58,11 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	}
 	slices.SortStableFunc(resource.Authorizations, func(a, b kmswire.Authorization) int { return a.Created.Compare(b.Created) })
 	var members []Member
-	repair := wire.MemberChange{Epoch: routed.Epoch}
+	repair := wire.MemberChange{Epoch: routed.Epoch, Remove: removed}
 	for _, a := range resource.Authorizations {
 		account, moderator := accountOf(a), a.Role == kmswire.Moderator
 		known, ok := unmatched[account]
-		if !ok || moderator && known.Role != wire.Moderator {
+		if !ok && !slices.Contains(routed.Departed, account) || ok && moderator && known.Role != wire.Moderator {
 			repair.Add = append(repair.Add, wire.Member{Account: account, Role: string(a.Role)})
 		}
 		members = append(members, Member{account, moderator, known.Read})
@@ -76,6 +77,9 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 
 // repair ignores refusals: another member may have the right, or have made a newer change.
 func (m Members) repair(ctx context.Context, change wire.MemberChange) {
+	if m.space.client.isForeign(m.space.domain) {
+		return
+	}
 	if len(change.Remove) > 0 { // alone, so that a refused addition cannot block it
 		change.Add = nil
 	} else if len(change.Add) == 0 {
@@ -99,6 +103,9 @@ var errDirectMembers = errors.New("messaging: the members of a direct space cann
 func (m Members) authorize(ctx context.Context, role kmswire.Role, accounts []string) error {
 	if m.space.peer != "" {
 		return errDirectMembers
+	}
+	if m.space.client.isForeign(m.space.domain) {
+		return ErrGuest
 	}
 	before, err := m.space.fetchResource(ctx)
 	if err != nil {
@@ -142,18 +149,25 @@ func (m Members) deauthorize(ctx context.Context, account string) error {
 
 // Remove removes a member, who can then fetch no key of the space. Later messages use a new key.
 // Removing the signed-in account leaves the space; if that is its last moderator, the
-// longest-standing member succeeds it.
+// longest-standing member succeeds it. An account of another organization can only leave, and the
+// next member who lists the members or writes removes it at the KMS.
 func (m Members) Remove(ctx context.Context, account string) error {
 	if m.space.peer != "" {
 		return errDirectMembers
 	}
-	if account == m.space.client.account {
+	guest := m.space.client.isForeign(m.space.domain)
+	if guest && account != m.space.client.account {
+		return ErrGuest
+	}
+	if !guest && account == m.space.client.account {
 		if err := m.appointSuccessor(ctx); err != nil && !isForbidden(err) {
 			return err
 		}
 	}
-	if err := m.deauthorize(ctx, account); err != nil {
-		return err
+	if !guest {
+		if err := m.deauthorize(ctx, account); err != nil {
+			return err
+		}
 	}
 	err := m.change(ctx, wire.MemberChange{Remove: []string{account}})
 	if account == m.space.client.account && hasCode(err, wire.CodeNotFound) {
@@ -172,7 +186,9 @@ func (m Members) appointSuccessor(ctx context.Context) error {
 	if !slices.ContainsFunc(members, isModerator) {
 		return nil
 	}
-	others := slices.DeleteFunc(members, func(member Member) bool { return member.Account == m.space.client.account })
+	others := slices.DeleteFunc(members, func(member Member) bool { // a foreign moderator cannot manage the members
+		return member.Account == m.space.client.account || wire.DomainOf(member.Account) != m.space.domain
+	})
 	if len(others) == 0 || slices.ContainsFunc(others, isModerator) {
 		return nil
 	}

@@ -35,7 +35,7 @@ type SpaceInfo struct {
 	ID        string
 	Resource  string // URI of the KMS resource
 	Title     string
-	TitleErr  error  // wraps ErrUnreadable if the title cannot be decrypted
+	TitleErr  error  // wraps ErrUnreadable if the title cannot be decrypted, or ErrUnreachable
 	Peer      string // the other account of a direct space; empty in a group
 	Moderated bool
 	Moderator bool // the signed-in account is one
@@ -51,15 +51,27 @@ type SpaceInfo struct {
 
 func (c *Client) describe(ctx context.Context, s wire.Space) (SpaceInfo, error) {
 	info := SpaceInfo{
-		ID: s.ID, Resource: s.Resource(), Peer: s.Peer, Moderated: s.Moderated, Moderator: s.Role == wire.Moderator, External: s.External, Members: s.Members,
+		ID: s.ID, Resource: s.Resource(), Peer: s.Peer, Moderated: s.Moderated, Moderator: s.Role == wire.Moderator, External: s.External || c.isForeign(s.Domain) || s.Peer != "" && c.isForeign(wire.DomainOf(s.Peer)),
+		Members:  s.Members,
 		Sequence: s.Sequence, Expired: s.Expired, Unread: s.Sequence - s.Read, Mentioned: s.Mentioned > s.Read, Notify: Notify(s.Notify), Updated: s.Updated,
 	}
-	if s.Title == nil {
+	if s.Unreachable {
+		info.TitleErr = ErrUnreachable
+	}
+	if s.Title == nil || s.Unreachable {
 		return info, nil
 	}
 	var title envelope.Title
-	err := c.keys.open(ctx, envelope.Context{Purpose: envelope.ForTitle, Resource: info.Resource, Sender: s.Title.Sender}, s.Title.Content, &title)
-	if errors.Is(err, ErrUnreadable) {
+	open := func(ctx context.Context) error {
+		return c.keys.open(ctx, envelope.Context{Purpose: envelope.ForTitle, Resource: info.Resource, Sender: s.Title.Sender}, s.Title.Content, &title)
+	}
+	var err error
+	if !c.isForeign(s.Domain) {
+		err = open(ctx)
+	} else if err = attemptForeign(ctx, open); err != nil && !errors.Is(err, ErrUnreadable) && ctx.Err() == nil {
+		err = errors.Join(ErrUnreachable, err)
+	}
+	if errors.Is(err, ErrUnreadable) || errors.Is(err, ErrUnreachable) {
 		info.TitleErr = err
 		return info, nil
 	}
@@ -71,6 +83,7 @@ func (c *Client) describe(ctx context.Context, s wire.Space) (SpaceInfo, error) 
 type Space struct {
 	client             *Client
 	id, resource, peer string
+	domain             string // of the KMS that holds the keys
 
 	mu      sync.Mutex
 	current sendingKey
@@ -84,7 +97,7 @@ type sendingKey struct {
 }
 
 func newSpace(c *Client, state wire.Space) *Space {
-	return &Space{client: c, id: state.ID, resource: state.Resource(), peer: state.Peer}
+	return &Space{client: c, id: state.ID, resource: state.Resource(), peer: state.Peer, domain: state.Domain}
 }
 
 // ID returns the ID of the space.
@@ -145,6 +158,18 @@ func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
 	resource, err := s.fetchResource(ctx)
 	if err != nil {
 		return key, err
+	}
+	if s.peer != "" && s.client.isForeign(s.domain) && s.domain != wire.DomainOf(s.peer) { // a third organization holds the keys
+		return key, permanent{ErrForeignMember}
+	}
+	if s.peer == "" && len(resource.Authorizations) > state.Members && !s.client.isForeign(s.domain) {
+		// A foreign member may have left. Listing removes it at the KMS, which rotates the key.
+		if _, err = s.Members().List(ctx); err == nil {
+			resource, err = s.fetchResource(ctx)
+		}
+		if err != nil {
+			return key, err
+		}
 	}
 	for _, a := range resource.Authorizations {
 		if account := accountOf(a); s.peer != "" && account != s.peer && account != s.client.account {

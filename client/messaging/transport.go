@@ -120,7 +120,7 @@ func isTransient(err error) bool {
 func retry(ctx context.Context, operation func() error) error {
 	for delay := firstRetryDelay; ; delay = min(2*delay, maxRetryDelay) {
 		err := operation()
-		if err == nil || !isTransient(err) {
+		if err == nil || !isTransient(err) || ctx.Value(singleAttemptKey{}) != nil {
 			return err
 		}
 		select {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 )
@@ -69,7 +70,8 @@ type Watcher struct {
 	spaces  map[string]*followed
 	behind  []string // spaces whose changes must be read from the database
 	pending []Event
-	stale   bool // the list of spaces must be read again
+	stale   bool             // the list of spaces must be read again
+	retry   <-chan time.Time // ends the wait for a foreign space that failed
 	cursor  Cursor
 
 	mu       sync.Mutex
@@ -160,7 +162,9 @@ func (w *Watcher) follow(state wire.Space, changed bool) {
 		f.epoch, f.expired = state.Epoch, state.Expired
 		w.pending = append(w.pending, &SpaceEvent{Space: f.space})
 	}
-	if state.Version > f.Version {
+	if state.Unreachable {
+		w.resyncLater()
+	} else if state.Version > f.Version {
 		w.markBehind(state.ID)
 	}
 }
@@ -189,7 +193,7 @@ func (w *Watcher) Next(ctx context.Context) (Event, error) {
 		case w.stale:
 			err = w.resync(ctx)
 		case len(w.behind) > 0:
-			if err = w.catchUp(ctx, w.behind[0]); err == nil {
+			if err = w.isolate(ctx, w.behind[0], func(ctx context.Context) error { return w.catchUp(ctx, w.behind[0]) }); err == nil {
 				w.behind = w.behind[1:]
 			}
 		default:
@@ -229,9 +233,12 @@ func (w *Watcher) receive(ctx context.Context) error {
 			w.Close()
 			return nil
 		}
-		err := w.handle(ctx, event)
+		err := w.isolate(ctx, event.Space, func(ctx context.Context) error { return w.handle(ctx, event) })
 		w.stale = w.stale || err != nil // the event is lost
 		return err
+	case <-w.retry:
+		w.retry, w.stale = nil, true
+		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -21,15 +21,17 @@ type identityCommand struct {
 
 // identityServe does not read the appliance's configuration file: it may run on another machine.
 type identityServe struct {
-	Data        string        `help:"Data directory of the service (default: identity in the appliance's data directory)." placeholder:"DIR"`
-	Domain      string        `default:"localhost" help:"Name of the service, which is the email domain of its first organisation." placeholder:"DOMAIN"`
-	Database    string        `help:"SQLite file or PostgreSQL connection string (default: <data>/identity.db)." placeholder:"DATABASE"`
-	KMSRoots    string        `name:"kms-roots" help:"CA certificates (PEM) that clients should trust for the KMS. If unset, clients are offered no KMS." placeholder:"FILE"`
-	SocketDir   string        `name:"door" help:"Directory for the Unix sockets that the appliance and the KMS connect to (default: <data>-door)." placeholder:"DIR"`
-	AdminSocket string        `name:"admin" help:"Unix socket for the operator (default: <data>/admin.sock)." placeholder:"PATH"`
-	Listen      string        `help:"Address to serve HTTPS on. Requires --cert; not needed behind an appliance." placeholder:"HOST:PORT"`
-	PerSource   int           `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
-	Backups     scheduleFlags `embed:"" prefix:"backup-"`
+	Data        string            `help:"Data directory of the service (default: identity in the appliance's data directory)." placeholder:"DIR"`
+	Domain      string            `default:"localhost" help:"Name of the service, which is the email domain of its first organisation." placeholder:"DOMAIN"`
+	Database    string            `help:"SQLite file or PostgreSQL connection string (default: <data>/identity.db)." placeholder:"DATABASE"`
+	KMSRoots    string            `name:"kms-roots" help:"CA certificates (PEM) that clients should trust for the KMS. If unset, clients are offered no KMS." placeholder:"FILE"`
+	SocketDir   string            `name:"door" help:"Directory for the Unix sockets that the appliance and the KMS connect to (default: <data>-door)." placeholder:"DIR"`
+	AdminSocket string            `name:"admin" help:"Unix socket for the operator (default: <data>/admin.sock)." placeholder:"PATH"`
+	Listen      string            `help:"Address to serve HTTPS on. Requires --cert; not needed behind an appliance." placeholder:"HOST:PORT"`
+	PerSource   int               `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
+	Peers       string            `type:"existingfile" help:"CA certificates (PEM) trusted for the identity services of --peer." placeholder:"FILE"`
+	Peer        map[string]string `name:"peer" help:"Federated installation, such as example.net=wss://meet.example.net. Its users and ours can look each other up by a whole email address. Repeatable." placeholder:"DOMAIN=URL"`
+	Backups     scheduleFlags     `embed:"" prefix:"backup-"`
 	endpointFlags
 	databaseFileFlag
 }
@@ -47,7 +49,7 @@ func (c identityServe) serve(ctx context.Context, env environment) error {
 		return err
 	}
 	return identityserver.Run(ctx, identityserver.Config{
-		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots,
+		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: version, Stdout: env.out, Stderr: env.err,

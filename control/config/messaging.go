@@ -7,6 +7,7 @@ type Messaging struct {
 
 	ContentTokenFile string `toml:"content_token_file" file:"read" doc:"File with the token that a content process on another machine connects with (sotto content serve -server). It lets its holder read and delay ciphertext, but decrypt nothing. Empty: none may connect."`
 
+	MessagingFederation
 	MessagingFiles
 }
 

@@ -93,6 +93,7 @@ func (c Config) validate() []Problem {
 	c.Streaming.validate(wrong)
 	c.SIP.validate(wrong)
 	c.Messaging.validate(wrong)
+	c.validateFederation(wrong)
 	c.Backup.validate(wrong)
 	c.Webhooks.validate(wrong)
 	c.Tracing.validate(wrong)

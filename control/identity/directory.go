@@ -23,19 +23,20 @@ var escapeLike = strings.NewReplacer(`\`, `\\`, `%`, `\%`, `_`, `\_`)
 type directory struct{ service *Service }
 
 type directorySearch struct {
-	Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address. With open sign-up, a whole address."`
+	Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address. With open sign-up, and for an account of a federated installation, a whole address."`
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"20"`
 }
 
 func (d directory) register(api huma.API) {
-	member := needs{level: signedIn}
+	member, peers := needs{level: signedIn}, peerDirectory{d}
+	peers.register(api)
 	huma.Register(api, operation("search-directory", http.MethodGet, "/v1/directory", "Find active accounts of your organisation", member, 200),
 		func(ctx context.Context, in *directorySearch) (*body[wire.Directory], error) {
-			return give(d.search(ctx, who(ctx).account.organisation, in.Search, in.Limit))
+			return give(peers.searchEverywhere(ctx, who(ctx).account.organisation, in.Search, in.Limit))
 		})
 	huma.Register(api, operation("look-up-directory", http.MethodPost, "/v1/directory/lookup", "Get the names of accounts of your organisation", member, 200),
 		func(ctx context.Context, in *body[wire.DirectoryLookup]) (*body[wire.Directory], error) {
-			return give(d.lookUp(ctx, who(ctx).account.organisation, in.Body.IDs))
+			return give(peers.lookUpEverywhere(ctx, who(ctx).account.organisation, in.Body.IDs))
 		})
 }
 

@@ -66,6 +66,8 @@ type Config struct {
 	Seed token.Seed
 	// KeyService returns who certifies (DER) the key service of an organisation; nothing for one that has none.
 	KeyService func(domain string) [][]byte
+	// Peers connects the directory to other installations. [none]
+	Peers Peers
 	// Password bounds the work for passwords.
 	Password password.Config
 	// Now is the clock. [time.Now]

@@ -46,9 +46,13 @@ func openMessaging(a *appliance) (err error) {
 	if m.files, err = openFiles(a, &service, m.policy); err != nil {
 		return err
 	}
+	peers, err := openFederation(a, m, &service)
+	if err != nil {
+		return err
+	}
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
-		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log,
+		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log, Federation: peers.hooks(),
 		Authenticator: groupRecorder{newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups},
 	})
 	m.content.hub.Register(m.server)
@@ -56,6 +60,7 @@ func openMessaging(a *appliance) (err error) {
 	m.files.Register(m.server)
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
+	peers.mount(mux, m.server, operations)
 	mux.Handle("/", a.meetings.handler)
 	a.meetings.handler = mux
 	if a.cluster != nil {

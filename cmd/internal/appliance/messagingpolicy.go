@@ -42,6 +42,8 @@ func newMessagingPolicy(a *appliance, service *spaces.Config) *messagingPolicy {
 	service.Observers = append(service.Observers, p.preserver.Observe)
 	p.groups = &contacts.Groups{Database: service.Database}
 	p.eraser.Hooks = append(p.eraser.Hooks, p.groups.Forget)
+	peers := listMessagingPeers(a.cfg)
+	p.contacts.IsForeign = func(domain string) bool { return peers[domain] != "" }
 	service.CheckMember, service.CheckWrite = p.contacts.CheckMember, p.contacts.CheckWrite
 	messagingadmin.RegisterSettings(p.admin, contacts.Settings)
 	return p

@@ -86,6 +86,7 @@ func identityService(cfg config.Config, data string) supervisor.Service {
 	if roots := cmp.Or(cfg.KMS.RootsFile, datadir.KMSCertificate(data)); cfg.KMS.Domain != "" {
 		args = append(args, "--kms-roots="+roots)
 	}
+	args = append(args, directoryPeerArgs(cfg)...)
 	return supervisor.Service{
 		Name: "identity", FallbackUID: 60902, Args: args, Env: []string{enrollment.DatabaseVariable + "=" + cfg.Identity.Database},
 		Dirs: []string{dir, datadir.IdentitySockets(dir)}, ReadySocket: filepath.Join(dir, datadir.IdentityAdminSocket), Console: true,

@@ -35,7 +35,9 @@ import (
 // Config configures Run. The help of `sotto identity serve` describes each option and its default.
 type Config struct {
 	Data, Domain, Database  string
-	KMSRoots                string // PEM file
+	KMSRoots                string            // PEM file
+	PeerRoots               string            // PEM file
+	Peers                   map[string]string // appliance URL by domain
 	SocketDir, AdminSocket  string
 	Listen                  string // address for HTTPS; empty: none
 	MaxConnectionsPerSource int    // to Listen; 0: no limit
@@ -89,7 +91,13 @@ func Run(ctx context.Context, c Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, database.Close()) }()
-	svc, err := identity.Open(ctx, identity.Config{Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Log: log})
+	certs := known.Config{Service: channel.ServiceIdentity, Dir: c.Data, Domain: c.Domain, CertFile: c.Endpoint.Cert, KeyFile: c.Endpoint.Key}
+	peers, closePeers, err := c.openPeers(certs)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, closePeers()) }()
+	svc, err := identity.Open(ctx, identity.Config{Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log})
 	if err != nil {
 		return err
 	}
@@ -98,7 +106,6 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err != nil {
 		return err
 	}
-	certs := known.Config{Service: channel.ServiceIdentity, Dir: c.Data, Domain: c.Domain, CertFile: c.Endpoint.Cert, KeyFile: c.Endpoint.Key}
 	identities, err := known.Load(certs)
 	if err != nil {
 		return err

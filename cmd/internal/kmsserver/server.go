@@ -129,7 +129,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	ready := func() error { return errors.Join(keys.Ready(), users.Ready()) }
 	var peerRoots *x509.CertPool
 	if c.PeerRoots != "" {
-		if peerRoots, err = certfile.LoadPool(c.PeerRoots); err != nil {
+		if peerRoots, err = certfile.LoadPeerPool(c.PeerRoots); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,9 @@ type DirectoryEntry struct {
 	ID    string `json:"id"`
 	Name  string `json:"name"`
 	Email string `json:"email"`
+
+	Domain       string `json:"domain,omitempty" doc:"Set for an account of a federated installation."`
+	Organization string `json:"organization,omitempty" doc:"Name that the organization of domain gives itself."`
 }
 
 // Directory is the result of a directory search or lookup.
@@ -15,7 +18,8 @@ type Directory struct {
 	Entries []DirectoryEntry `json:"entries" nullable:"false"`
 }
 
-// DirectoryLookup asks for the entries of accounts.
+// DirectoryLookup asks for the entries of accounts. An account of a federated installation is
+// named USER@DOMAIN.
 type DirectoryLookup struct {
 	IDs []string `json:"ids" maxItems:"200" nullable:"false"`
 }

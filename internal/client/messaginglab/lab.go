@@ -32,6 +32,7 @@ var claimCode = regexp.MustCompile(`([a-z2-7]{5}-){3}[a-z2-7]{5}`)
 // Lab is an appliance on loopback with its KMS and identity service.
 type Lab struct {
 	Binary     string
+	Domain     string // empty: the default of a new installation
 	ConfigFile string
 	DataDir    string
 	LogFile    string
@@ -48,9 +49,13 @@ type Lab struct {
 
 // Start starts an appliance in a new temporary directory. toml is appended to its configuration,
 // after a [server] table.
-func Start(ctx context.Context, binary, toml string) (_ *Lab, err error) {
+func Start(ctx context.Context, binary, toml string) (*Lab, error) {
+	return start(ctx, binary, "", toml)
+}
+
+func start(ctx context.Context, binary, domain, toml string) (_ *Lab, err error) {
 	// The lab's own certificate is self-signed.
-	l := &Lab{Binary: binary, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxIdleConnsPerHost: 64}}
+	l := &Lab{Binary: binary, Domain: domain, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxIdleConnsPerHost: 64}}
 	if l.root, err = os.MkdirTemp("", "sotto-"); err != nil {
 		return nil, err
 	}
@@ -176,7 +181,7 @@ func Email(name string) string { return strings.ToLower(name) + "@mail.example" 
 // SignUp invites a user and connects their first device. The Lab closes the client.
 func (l *Lab) SignUp(ctx context.Context, name string, roles ...string) (*messaging.Client, error) {
 	var invitation wire.Invitation
-	if err := l.Admin.Identity().Do(ctx, http.MethodPost, "/v1/invitations", wire.Invite{Email: Email(name), Roles: roles}, &invitation); err != nil {
+	if err := l.Admin.Identity().Do(ctx, http.MethodPost, "/v1/invitations", wire.Invite{Email: l.Email(name), Roles: roles}, &invitation); err != nil {
 		return nil, err
 	}
 	return l.signUp(ctx, name, invitation.Code)
@@ -184,11 +189,11 @@ func (l *Lab) SignUp(ctx context.Context, name string, roles ...string) (*messag
 
 func (l *Lab) signUp(ctx context.Context, name, code string) (*messaging.Client, error) {
 	return l.connect(ctx, func(ctx context.Context, c *identity.Client) error {
-		if _, err := c.SignUp(ctx, wire.SignUp{Email: Email(name), Name: name, Password: Password, Code: code}); err != nil {
+		if _, err := c.SignUp(ctx, wire.SignUp{Email: l.Email(name), Name: name, Password: Password, Code: code}); err != nil {
 			return err
 		}
 		return Poll(ctx, func() error { // the identity service learns of the KMS just after its first start
-			organization, err := c.Bootstrap(ctx, Email(name))
+			organization, err := c.Bootstrap(ctx, l.Email(name))
 			if err == nil && organization.KMS == nil {
 				err = errors.New("the organization has no KMS")
 			}
@@ -200,7 +205,7 @@ func (l *Lab) signUp(ctx context.Context, name, code string) (*messaging.Client,
 // SignIn connects another device of a user. The Lab closes the client.
 func (l *Lab) SignIn(ctx context.Context, name string) (*messaging.Client, error) {
 	return l.connect(ctx, func(ctx context.Context, c *identity.Client) error {
-		_, err := c.SignIn(ctx, wire.SignIn{Email: Email(name), Password: Password})
+		_, err := c.SignIn(ctx, wire.SignIn{Email: l.Email(name), Password: Password})
 		return err
 	})
 }

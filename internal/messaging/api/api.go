@@ -48,6 +48,7 @@ type Config struct {
 	Authenticator Authenticator
 	// WritesPerSecond limits each account. It may read five times as often, and burst for ten seconds.
 	WritesPerSecond int
+	Federation      Federation // nil: no other installation takes part
 	Log             *slog.Logger
 }
 
@@ -76,6 +77,9 @@ type Server struct {
 
 // New returns a Server with the operations on spaces and messages.
 func New(cfg Config) *Server {
+	if cfg.Federation == nil {
+		cfg.Federation = standalone{}
+	}
 	s := &Server{cfg: cfg, mux: http.NewServeMux(), closing: make(chan struct{}), reads: newLimiter(5 * cfg.WritesPerSecond), writes: newLimiter(cfg.WritesPerSecond)}
 	config := huma.DefaultConfig("Sotto messaging", "1")
 	config.Info.Description = "Spaces and their encrypted messages. See docs/reference/messaging-api.md for encryption and the event socket."
@@ -172,12 +176,18 @@ func (s *Server) Describe() []byte {
 }
 
 func (s *Server) serveOperation(w http.ResponseWriter, r *http.Request) {
-	s.requests.Add(1)
 	caller, err := s.authenticate(r)
 	if err != nil {
+		s.requests.Add(1)
 		s.WriteError(w, err)
 		return
 	}
+	s.ServeAs(w, r, caller)
+}
+
+// ServeAs runs an operation for a caller that has been authenticated.
+func (s *Server) ServeAs(w http.ResponseWriter, r *http.Request, caller Caller) {
+	s.requests.Add(1)
 	limits := s.writes
 	if r.Method == http.MethodGet {
 		limits = s.reads
@@ -186,7 +196,11 @@ func (s *Server) serveOperation(w http.ResponseWriter, r *http.Request) {
 		s.WriteError(w, wire.Errorf(wire.CodeRateLimited, "too many requests; the limit is %d per second", limits.perSecond))
 		return
 	}
-	s.mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))
+	if forwarded, err := s.cfg.Federation.Forward(w, r, caller); err != nil {
+		s.WriteError(w, err)
+	} else if !forwarded {
+		s.mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))
+	}
 }
 
 func (s *Server) authenticate(r *http.Request) (Caller, error) {

@@ -49,10 +49,17 @@ func (s *Server) registerSpaces() {
 			After string `query:"after" maxLength:"36" doc:"ID of the last space on the previous page."`
 		},
 		) (*Body[wire.Spaces], error) {
-			return Reply(service.Spaces.List(ctx, actor, in.After, in.Limit))
+			local, err := service.Spaces.List(ctx, actor, in.After, in.Limit)
+			if err != nil {
+				return nil, err
+			}
+			return Reply(s.cfg.Federation.MergeSpaces(ctx, actor, local, in.After, in.Limit))
 		})
 	Register(s, Operation("create-space", http.MethodPost, "/spaces", "Register a space, or find the direct space with an account"),
 		func(ctx context.Context, actor string, in *Body[wire.NewSpace]) (*Body[wire.Space], error) {
+			if err := s.cfg.Federation.CheckAdmission(ctx, actor, "", wire.MemberChange{Add: in.Body.Members}); err != nil {
+				return nil, err
+			}
 			return Reply(service.Spaces.Create(ctx, actor, in.Body))
 		})
 	Register(s, Operation("get-space", http.MethodGet, "/spaces/{space}", "Get a space"),
@@ -73,6 +80,9 @@ func (s *Server) registerSpaces() {
 		})
 	Register(s, Operation("change-members", http.MethodPatch, "/spaces/{space}/members", "Add, promote or remove members"),
 		func(ctx context.Context, actor string, in *spaceWith[wire.MemberChange]) (*struct{}, error) {
+			if err := s.cfg.Federation.CheckAdmission(ctx, actor, in.Space, in.Body); err != nil {
+				return nil, err
+			}
 			return nil, service.Members.Change(ctx, actor, in.Space, in.Body)
 		})
 }

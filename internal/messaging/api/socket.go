@@ -231,6 +231,9 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 func (k *socket) execute(ctx context.Context, command wire.Command) error {
 	switch command.Type {
 	case wire.TypeTyping:
+		if forwarded, err := k.server.cfg.Federation.ForwardTyping(ctx, k.caller.Account, command.Space, command.Thread); forwarded || err != nil {
+			return err
+		}
 		return k.server.cfg.Service.Members.AnnounceTyping(ctx, k.caller.Account, command.Space, command.Thread)
 	case wire.TypePresence:
 		if command.State != wire.Active && command.State != wire.Away {

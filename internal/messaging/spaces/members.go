@@ -39,7 +39,10 @@ func readAccounts(tx *store.Tx, space string) ([]string, error) {
 func (m Members) List(ctx context.Context, actor, id string) (out wire.Members, err error) {
 	err = m.cfg.view(ctx, actor, id, func(tx *store.Tx, space wire.Space) (err error) {
 		out.Epoch = space.Epoch
-		out.Members, err = readMembers(tx, id)
+		if out.Members, err = readMembers(tx, id); err != nil {
+			return err
+		}
+		out.Departed, err = readDepartures(tx, id)
 		return err
 	})
 	return out, err
@@ -68,6 +71,9 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 	}
 	return m.cfg.update(ctx, actor, id, func(t *transaction) error {
 		if err := t.checkMemberChange(in); err != nil {
+			return err
+		}
+		if err := t.updateDepartures(in); err != nil {
 			return err
 		}
 		members, err := readMembers(t.Tx, id)

@@ -71,6 +71,8 @@ type Space struct {
 	Updated   time.Time `json:"updated" doc:"Time of the last message."`
 	Expired   int64     `json:"expired" doc:"Sequence number up to which messages have expired."`
 
+	Unreachable bool `json:"unreachable,omitempty" doc:"The installation that hosts the space does not respond, and this is its last known state."`
+
 	Role           string `json:"role" enum:"participant,moderator"`
 	JoinedVersion  int64  `json:"joinedVersion" doc:"Version of the space before you joined."`
 	JoinedSequence int64  `json:"joinedSequence" doc:"Sequence number of the last message before you joined."`
@@ -97,8 +99,9 @@ type Member struct {
 
 // Members lists all members of a space.
 type Members struct {
-	Epoch   int64    `json:"epoch"`
-	Members []Member `json:"members" nullable:"false"`
+	Epoch    int64    `json:"epoch"`
+	Members  []Member `json:"members" nullable:"false"`
+	Departed []string `json:"departed,omitempty" doc:"Accounts of other organizations that have left, and that a member must still remove at the KMS."`
 }
 
 // NewSpace registers a KMS resource as a space.

@@ -27,6 +27,11 @@ CREATE TABLE msg_member (
   PRIMARY KEY (space, account)
 );
 CREATE INDEX msg_member_account ON msg_member (account, space);
+CREATE TABLE msg_departure ( -- foreign accounts that have left, and that the KMS may still list
+  space   TEXT NOT NULL REFERENCES msg_space (id) ON DELETE CASCADE,
+  account TEXT NOT NULL,
+  PRIMARY KEY (space, account)
+);
 CREATE TABLE msg_message (
   space      TEXT   NOT NULL REFERENCES msg_space (id),
   sequence   BIGINT NOT NULL,
@@ -51,5 +56,6 @@ CREATE INDEX msg_message_thread ON msg_message (space, thread, sequence);
 
 -- +goose Down
 DROP TABLE msg_message;
+DROP TABLE msg_departure;
 DROP TABLE msg_member;
 DROP TABLE msg_space;

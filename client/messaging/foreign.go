@@ -1,0 +1,63 @@
+package messaging
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+)
+
+const (
+	// foreignTimeout bounds how long another installation can delay the work on the own spaces.
+	foreignTimeout = 5 * time.Second
+	// foreignRetryDelay is the time after which a Watcher returns to a foreign space that failed.
+	foreignRetryDelay = 5 * time.Second
+)
+
+// ErrUnreachable is the SpaceInfo.TitleErr of a space whose installation does not respond.
+var ErrUnreachable = errors.New("messaging: the installation that hosts the space is unreachable")
+
+// ErrGuest is returned for a change of the members by an account of another organization than the
+// one that hosts the space. Such an account can only leave.
+var ErrGuest = errors.New("messaging: only accounts of the organization that hosts a space can change its members")
+
+func (c *Client) isForeign(domain string) bool { return domain != wire.DomainOf(c.account) }
+
+type singleAttemptKey struct{}
+
+// attemptForeign runs an operation on a foreign space without retries and with a short timeout.
+func attemptForeign(ctx context.Context, operation func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, singleAttemptKey{}, true), foreignTimeout)
+	defer cancel()
+	return operation(ctx)
+}
+
+// isolate runs an operation on a space. If the space is foreign, or is not known yet and so may be,
+// a failure only schedules a resync, so that the events of the other spaces continue.
+func (w *Watcher) isolate(ctx context.Context, id string, operation func(context.Context) error) error {
+	if f := w.spaces[id]; id == "" || f != nil && !w.client.isForeign(f.space.domain) {
+		return operation(ctx)
+	}
+	if attemptForeign(ctx, operation) != nil {
+		w.resyncLater()
+	}
+	return nil
+}
+
+func (w *Watcher) resyncLater() {
+	if w.retry == nil {
+		w.retry = time.After(foreignRetryDelay)
+	}
+}
+
+// completeDepartures removes at the KMS the foreign accounts that have left, which rotates the key.
+// It returns those that it removed; a refusal leaves the work to a moderator.
+func (m Members) completeDepartures(ctx context.Context, departed []string) (removed []string) {
+	for _, account := range departed {
+		if wire.DomainOf(account) != m.space.domain && !m.space.client.isForeign(m.space.domain) && m.deauthorize(ctx, account) == nil {
+			removed = append(removed, account)
+		}
+	}
+	return removed
+}
