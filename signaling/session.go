@@ -101,6 +101,9 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if refusal != nil {
 		return refusal
 	}
+	if p.telephone.is {
+		endPreviousSessions(room, p)
+	}
 	terms, refusal := s.terms(ctx, p)
 	if refusal != nil {
 		s.exit(room)
@@ -186,7 +189,10 @@ func (s *Service) authenticate(ctx context.Context, token, pass string) (Princip
 	}
 	r.admission.applyRejoinToken(ctx, &p, pass)
 	if p.telephone.is {
-		if p.telephone, refusal = findSponsor(r, p, pass != ""); refusal != nil {
+		if refusal = checkTelephonePass(ctx, r, pass); refusal == nil {
+			p.telephone, refusal = findSponsor(r, p, pass != "")
+		}
+		if refusal != nil {
 			s.exit(r)
 			return p, nil, refusal
 		}

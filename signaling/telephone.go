@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,6 +120,33 @@ func findSponsor(r *room, p Principal, rejoining bool) (telephone, *wire.Error) 
 		return telephone{is: true}, nil
 	}
 	return t, nil
+}
+
+// checkTelephonePass refuses a telephone that a host removed, or whose meeting ended, while it had no
+// connection. A person would see that and decide to join again, but a gateway rejoins by itself.
+func checkTelephonePass(ctx context.Context, r *room, token string) *wire.Error {
+	if token == "" {
+		return nil
+	}
+	pass, err := r.svc.cfg.Passes.Pass(ctx, token, r.id)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// A change of role revokes only the token's ID.
+	if pass.ID = pass.Holder; err == nil && r.admission.policy.bars(pass) {
+		return refuse(wire.RoomClosed, "a host has removed the telephone or ended its meeting", "")
+	}
+	return nil
+}
+
+// endPreviousSessions ends the session that a telephone had on another gateway, which would otherwise
+// stay in the roster until it expires. It takes the room's lock.
+func endPreviousSessions(r *room, p Principal) {
+	r.mu.Lock()
+	previous := slices.DeleteFunc(slices.Clone(r.seated), func(sess *Session) bool { return sess.principal.Person() != p.Person() })
+	r.mu.Unlock()
+	for _, sess := range previous {
+		sess.end(ending{reason: wire.LeftLeave, code: wire.CloseTakenOver, text: "the call has moved to another gateway"})
+	}
 }
 
 // checkTelephone returns the reason why the meeting's encryption keeps a telephone out, or nil. The

@@ -28,6 +28,7 @@ type phones struct {
 	hub      *phonelink.Hub
 	gateways gatewaySet            // the hub's, and in a cluster those of the other nodes
 	receive  func(phonelink.Event) // may be replaced before the node serves
+	restarts chan chan struct{}    // to the sipParent, if any, which closes each once the gateway knows
 	log      *slog.Logger
 }
 

@@ -3,6 +3,7 @@ package appliance
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -21,7 +22,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/unixsock"
 )
 
-const sipMetricsTimeout = 2 * time.Second
+const (
+	sipMetricsTimeout = 2 * time.Second
+	sipRestartTimeout = 2 * time.Second
+)
 
 // listSIPServices describes the process of the SIP gateway, if the appliance runs one. It gets its
 // settings from sipParent.
@@ -71,6 +75,7 @@ type sipParent struct {
 	socket     string
 	attachment sipserver.Attachment // without the certificates
 	https, sip *tlscert.Source      // the same unless sip.cert_file is set
+	restarts   <-chan chan struct{}
 }
 
 // attachSIPGateway starts the sipParent if the appliance runs a gateway.
@@ -80,8 +85,9 @@ func attachSIPGateway(a *appliance) (err error) {
 		return nil
 	}
 	settings.ServerURL, settings.ServerToken = a.url(), a.meetings.phones.token
+	a.meetings.phones.restarts = make(chan chan struct{})
 	p := sipParent{
-		socket: sipAttachSocket(datadir.SIP(a.dir)), https: a.cert, sip: a.cert,
+		socket: sipAttachSocket(datadir.SIP(a.dir)), https: a.cert, sip: a.cert, restarts: a.meetings.phones.restarts,
 		attachment: sipserver.Attachment{Settings: settings, ServerAddr: findDialAddr(a.public.Addr())},
 	}
 	if settings.CertFile != "" {
@@ -93,6 +99,23 @@ func attachSIPGateway(a *appliance) (err error) {
 	}
 	a.exclusive.Go("sip settings", p.keepAttached)
 	return nil
+}
+
+// announceRestart makes the child gateway, if any, leave its calls to its next process.
+func (p *phones) announceRestart() error {
+	if p.restarts == nil {
+		return nil
+	}
+	confirmed, timeout := make(chan struct{}), time.After(sipRestartTimeout)
+	for restarts := p.restarts; ; restarts = nil {
+		select {
+		case restarts <- confirmed:
+		case <-confirmed:
+			return nil
+		case <-timeout:
+			return errors.New("the gateway does not respond")
+		}
+	}
 }
 
 // findDialAddr returns the address at which a local process reaches a listener.
@@ -127,10 +150,15 @@ func (p sipParent) sendAttachments(ctx context.Context, conn net.Conn) (err erro
 	defer reader.Wait()
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	confirmations := make(chan struct{}, 1)
 	reader.Go(func() {
-		_, _ = io.Copy(io.Discard, conn) // the gateway sends nothing
-		cancel()
+		defer cancel()
+		if _, err := conn.Read(make([]byte, 1)); err == nil {
+			confirmations <- struct{}{}
+			_, _ = io.Copy(io.Discard, conn)
+		}
 	})
+	var confirmed chan struct{}
 	for ctx.Err() == nil {
 		httpsChanged, sipChanged := p.https.Changed(), p.sip.Changed()
 		p.attachment.ServerCertificate = p.https.Leaf().Raw
@@ -145,6 +173,12 @@ func (p sipParent) sendAttachments(ctx context.Context, conn net.Conn) (err erro
 		select {
 		case <-httpsChanged:
 		case <-sipChanged:
+		case confirmed = <-p.restarts:
+			p.attachment.Restarting = true
+		case <-confirmations:
+			if p.attachment.Restarting = false; confirmed != nil {
+				close(confirmed)
+			}
 		case <-ctx.Done():
 		}
 	}

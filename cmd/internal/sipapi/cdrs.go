@@ -140,6 +140,7 @@ func listColumns(c store.CDR) []column {
 		{"packetsLost", m.PacketsLost},
 		{"jitterSeconds", m.JitterSeconds},
 		{"rttSeconds", m.RTTSeconds},
+		{"resumptions", c.Resumptions},
 	}
 }
 

@@ -29,6 +29,9 @@ type Attachment struct {
 	ServerCertificate []byte
 	// KeyPair is the PEM chain and private key for SIP over TLS; empty if that is disabled.
 	KeyPair []byte
+	// Restarting announces that the gateway is about to be stopped and started again, so that it must
+	// not hang up its calls. The gateway confirms it with one byte.
+	Restarting bool
 }
 
 // errSettingsChanged ends a gateway that has outlived its appliance, so that its service manager
@@ -43,8 +46,9 @@ type attached struct {
 
 // attachments follows the Attachments of an appliance.
 type attachments struct {
-	latest atomic.Pointer[attached]
-	first  chan struct{} // closed once latest is set
+	latest        atomic.Pointer[attached]
+	first         chan struct{} // closed once latest is set
+	expectRestart func()
 }
 
 // RunChild waits for an Attachment, and then serves until the context ends or a component fails.
@@ -54,7 +58,7 @@ func RunChild(ctx context.Context, cfg Config) error {
 		if err != nil {
 			return err
 		}
-		a := &attachments{first: make(chan struct{})}
+		a := &attachments{first: make(chan struct{}), expectRestart: p.expectRestart}
 		p.group.Go("attachments", func(ctx context.Context) error { return a.receiveAll(ctx, l) })
 		select {
 		case <-a.first:
@@ -114,10 +118,15 @@ func (a *attachments) receiveFrom(ctx context.Context, conn net.Conn) (err error
 				return fmt.Errorf("sip: certificate from the server: %w", err)
 			}
 		}
+		if next.Restarting {
+			a.expectRestart()
+			_, _ = conn.Write([]byte{1}) // the next read reports a closed connection
+		}
 		switch previous := a.latest.Swap(next); {
 		case previous == nil:
 			close(a.first)
 		case !reflect.DeepEqual(previous.Settings, next.Settings):
+			a.expectRestart()
 			return errSettingsChanged
 		}
 	}

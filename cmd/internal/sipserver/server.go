@@ -16,8 +16,11 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/backups"
@@ -51,6 +54,8 @@ type Config struct {
 	Version string
 	Stdout  io.Writer // receives the start-up banner of Run
 	Log     *slog.Logger
+	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
+	CPUProfile string
 }
 
 // process holds the components of a running gateway.
@@ -63,6 +68,30 @@ type process struct {
 	// group outlives the gateway, so that the CDRs of its last calls are stored and reported.
 	group   *run.Group
 	monitor *monitor
+	gateway atomic.Pointer[gateway.Gateway] // nil while starting
+}
+
+func (p *process) expectRestart() {
+	if g := p.gateway.Load(); g != nil {
+		g.ExpectRestart()
+	}
+}
+
+// stopOnSignal returns a task that, on SIGUSR1, stops the gateway without hanging up its calls.
+func (p *process) stopOnSignal(stop func()) func(context.Context) error {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGUSR1)
+	return func(ctx context.Context) error {
+		defer signal.Stop(signals)
+		select {
+		case <-signals:
+			p.expectRestart()
+			stop()
+			<-ctx.Done()
+		case <-ctx.Done():
+		}
+		return nil
+	}
 }
 
 // Run serves a gateway that connects to settings.ServerURL, until the context ends or a component
@@ -113,6 +142,10 @@ func withProcess(ctx context.Context, cfg Config, serve func(context.Context, *p
 	if err := p.monitor.serveSocket(p.group, filepath.Join(cfg.Dir, datadir.SIPOpsSocket), cfg.Log); err != nil {
 		return err
 	}
+	p.group.Go("restart signal", p.stopOnSignal(cancel))
+	if cfg.CPUProfile != "" {
+		p.group.Go("profile", obs.CPUProfile(cfg.CPUProfile, cfg.Log))
+	}
 	return serve(ctx, p)
 }
 
@@ -148,6 +181,7 @@ func (p *process) serve(ctx context.Context) (err error) {
 		return err
 	}
 
+	p.gateway.Store(g)
 	metrics := p.monitor.metrics
 	g.Expose(metrics)
 	obs.Expose(metrics, "sotto_sip", func() (fraud.Stats, error) { return guard.Stats(), nil })

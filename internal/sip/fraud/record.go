@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -34,6 +35,20 @@ func (g *Guard) Record(c store.CDR) {
 	case g.queued <- struct{}{}:
 	default:
 	}
+}
+
+// AdoptPermit keeps counting a call that another process authorized, at most until the given time.
+func (g *Guard) AdoptPermit(id string, until time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.active[id] = until.Add(leaseDuration)
+}
+
+// DropPermit stops renewing the permit of a call that continues in another process.
+func (g *Guard) DropPermit(id string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.active, id)
 }
 
 // Run stores queued CDRs and renews permits until the context ends, and then stores the remaining
@@ -71,7 +86,10 @@ func (g *Guard) storeQueued(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := g.cfg.Store.AddCDR(ctx, c); err != nil {
+		if err := g.cfg.Store.AddCDR(ctx, c); errors.Is(err, store.ErrMoved) {
+			g.popCDR(0)
+			continue
+		} else if err != nil {
 			return err
 		}
 		g.popCDR(1)

@@ -32,14 +32,15 @@ const (
 
 // Values of store.LiveCall.State.
 const (
-	stateDialing = "dialing"
-	stateRinging = "ringing"
-	stateKeypad  = "keypad"
-	stateJoining = "joining"
-	stateWaiting = "waiting"
-	stateMeeting = "meeting"
-	stateHeld    = "held"
-	stateEnding  = "ending"
+	stateDialing  = "dialing"
+	stateRinging  = "ringing"
+	stateResuming = "resuming"
+	stateKeypad   = "keypad"
+	stateJoining  = "joining"
+	stateWaiting  = "waiting"
+	stateMeeting  = "meeting"
+	stateHeld     = "held"
+	stateEnding   = "ending"
 )
 
 // Values of store.CDR.EndedBy.
@@ -70,6 +71,8 @@ type ending struct {
 	reason string
 	cause  int
 	say    prompt.Name // spoken before the gateway hangs up, if not empty
+	// abandon ends the call without a BYE, because another process continues it.
+	abandon bool
 }
 
 func (e *ending) Error() string { return e.reason }
@@ -85,8 +88,10 @@ type call struct {
 	tasks sync.WaitGroup
 
 	// Set before the call is answered.
-	party       party
-	maxDuration time.Duration
+	party        party
+	maxDuration  time.Duration
+	resumed      bool        // from a checkpoint
+	earlierMedia store.Media // as of that checkpoint
 
 	keys   chan byte
 	player *prompt.Player // set once the sample rate is known
@@ -94,12 +99,16 @@ type call struct {
 	held   atomic.Bool
 	// transferring is set from the start of a transfer, and cleared if it fails.
 	transferring atomic.Bool
+	changed      atomic.Bool // since the last checkpoint
+	// displaced is set while another gateway has the caller's participant session.
+	displaced atomic.Bool
 
-	mu     sync.Mutex
-	media  *negotiator // written only by the call's goroutine, as is dialog
-	dialog *ua.Call
-	state  string
-	record store.CDR
+	mu         sync.Mutex
+	media      *negotiator // written only by the call's goroutine, as is dialog
+	dialog     *ua.Call
+	state      string
+	record     store.CDR
+	membership membership // written only by the call's goroutine
 }
 
 // party is the other end of a call.
@@ -113,6 +122,10 @@ type party struct {
 
 func (g *Gateway) newCall(record store.CDR) *call {
 	record.ID, record.Gateway, record.StartedAt = id.New("call_"), g.cfg.Name, time.Now()
+	return g.newCallFromRecord(record)
+}
+
+func (g *Gateway) newCallFromRecord(record store.CDR) *call {
 	c := &call{
 		g: g, id: record.ID, log: g.log.With("call", record.ID), maxDuration: maxCallDuration,
 		keys: make(chan byte, queuedKeys), state: stateDialing, record: record,
@@ -121,15 +134,23 @@ func (g *Gateway) newCall(record store.CDR) *call {
 	return c
 }
 
-// run takes an answered call through a dialogue, hangs up and writes the CDR.
+// run serves a call that has just been answered.
 func (c *call) run(dialog *ua.Call, dialogue func() *ending) {
 	c.updateRecord(func(r *store.CDR) {
-		c.dialog, c.state = dialog, stateJoining
 		r.Status, r.AnsweredAt, r.CallID, r.Signaling.UserAgent = 200, time.Now(), dialog.CallID(), dialog.UserAgent()
 	})
 	answered := c.describe()
 	c.log.Info("sip: call answered", "direction", answered.Direction, "trunk", answered.Trunk, "account", answered.Account,
 		"peer", answered.Signaling.Peer, "transport", answered.Signaling.Transport)
+	c.serve(dialog, dialogue)
+}
+
+// serve takes an answered call through a dialogue, hangs up and writes the CDR.
+func (c *call) serve(dialog *ua.Call, dialogue func() *ending) {
+	c.mu.Lock()
+	c.dialog = dialog
+	c.mu.Unlock()
+	c.setState(stateJoining)
 	c.tasks.Go(c.watchDialog)
 
 	var e *ending
@@ -141,8 +162,8 @@ func (c *call) run(dialog *ua.Call, dialogue func() *ending) {
 	case <-c.ctx.Done():
 		e = c.ending()
 	}
-	c.setState(stateEnding)
 	if e.say != "" {
+		c.setState(stateEnding)
 		c.player.Play(slices.Compact([]prompt.Name{e.say, prompt.Goodbye})...)
 		select {
 		case <-c.player.Idle():
@@ -150,7 +171,19 @@ func (c *call) run(dialog *ua.Call, dialogue func() *ending) {
 		}
 	}
 	c.end(e)
+	if cause := c.ending(); cause.abandon {
+		dialog.Abandon()
+		c.log.Info("sip: call left this process", "reason", cause.reason)
+		c.closeMedia()
+		c.g.cfg.Guard.DropPermit(c.id)
+		c.release()
+		return
+	}
 	c.updateRecord(func(r *store.CDR) { r.EndedAt = time.Now() })
+	c.setState(stateEnding)
+	if c.displaced.Load() { // the database was unreachable, and will discard the CDR
+		dialog.Abandon()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), hangupTimeout)
 	defer cancel()
 	dialog.Hangup(ctx, e.cause, e.reason)
@@ -170,6 +203,10 @@ func (c *call) finish(e *ending) {
 		}
 	})
 	c.g.cfg.Guard.Record(c.describe().CDR)
+	c.release()
+}
+
+func (c *call) release() {
 	c.tasks.Wait()
 	c.g.calls.remove(c)
 }
@@ -186,7 +223,7 @@ func (c *call) watchDialog() {
 	if c.party.mayTransfer() {
 		referrals = c.dialog.Referrals()
 	}
-	limit := time.NewTimer(c.maxDuration)
+	limit := time.NewTimer(time.Until(c.describe().AnsweredAt.Add(c.maxDuration)))
 	defer limit.Stop()
 	var keys keyFilter
 	answeredAt := time.Now()
@@ -198,6 +235,8 @@ func (c *call) watchDialog() {
 			c.end(&ending{by: byGateway, reason: "maximum call duration reached", cause: causeTimerExpired})
 		case <-c.dialog.Done():
 			c.end(endingOfDialog(c.dialog.End(), c.transferring.Load()))
+		case <-c.dialog.Changed():
+			c.markChanged()
 		case key := <-c.dialog.Digits():
 			c.queueKey(key, keys.accept(viaINFO))
 		case referral := <-referrals:
@@ -261,10 +300,14 @@ func (c *call) describe() store.LiveCall {
 		live.State = stateHeld
 	}
 	if media != nil {
-		s := media.Stats()
+		s, earlier := media.Stats(), c.earlierMedia
+		if s.Codec == "" {
+			return live
+		}
 		live.Media = store.Media{
 			Codec: string(s.Codec), SRTP: strings.TrimSpace(s.KeyExchange + " " + s.SRTPProfile),
-			PacketsSent: s.PacketsSent, PacketsReceived: s.PacketsReceived, PacketsLost: s.PacketsLost,
+			PacketsSent: earlier.PacketsSent + s.PacketsSent, PacketsReceived: earlier.PacketsReceived + s.PacketsReceived,
+			PacketsLost:   earlier.PacketsLost + s.PacketsLost,
 			JitterSeconds: s.Jitter.Seconds(), RTTSeconds: s.RoundTrip.Seconds(),
 		}
 	}
@@ -279,8 +322,9 @@ func (c *call) updateRecord(update func(*store.CDR)) {
 
 func (c *call) setState(state string) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.state = state
+	c.mu.Unlock()
+	c.markChanged()
 }
 
 func (c *call) recordPeer(peer ua.Peer) {

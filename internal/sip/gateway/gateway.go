@@ -8,6 +8,8 @@
 //     has the code of an existing meeting in its Request-URI.
 //   - Every call that passes that check leaves one CDR, as does every request to dial out.
 //   - Keypad digits and meeting codes appear in neither logs nor CDRs.
+//   - An answered call has a checkpoint in the database. If its gateway fails, another gateway or the
+//     next process resumes it by re-INVITE or ends it, and it still leaves one CDR.
 package gateway
 
 import (
@@ -19,6 +21,8 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/sip/bridge"
 	"github.com/sotto-edge/sotto/internal/sip/codec"
@@ -50,6 +54,8 @@ type Gateway struct {
 	guesses    *guessLimiter
 	refusalLog *logLimiter
 	counters   counters
+	failover   *failover
+	restarting atomic.Bool
 }
 
 // New opens the SIP listeners. Run releases them, so it must be called.
@@ -61,6 +67,7 @@ func New(cfg Config) (*Gateway, error) {
 		cfg: cfg, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)), hub: bridge.NewHub(), started: make(chan struct{}),
 		calls: newCallTable(cmp.Or(cfg.MaxCalls, defaultMaxCalls)), guesses: newGuessLimiter(), refusalLog: new(logLimiter),
 	}
+	g.failover = newFailover(g)
 	g.trunks = newTrunkSet(cfg.Store.Snapshot(), cfg.Network.RootCAs, g.log)
 	var err error
 	if g.codecs, err = parseCodecs(cfg.Codecs); err != nil {
@@ -87,9 +94,12 @@ func New(cfg Config) (*Gateway, error) {
 	return g, nil
 }
 
-// Run serves calls until the context ends. It then hangs up all calls, passes their CDRs to the
-// guard and removes the registrations with carriers.
+// Run serves calls until the context ends. It then offers its calls to the gateways that share its
+// database, hangs up the rest, passes their CDRs to the guard and removes the registrations with
+// carriers.
 func (g *Gateway) Run(ctx context.Context) error {
+	var syncing sync.WaitGroup
+	syncing.Go(func() { g.failover.run(ctx) })
 	for ctx.Err() == nil {
 		settings := g.cfg.Store.Snapshot()
 		g.trunks.apply(settings, g.agent)
@@ -100,12 +110,18 @@ func (g *Gateway) Run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
+	g.calls.refuseNewCalls()
+	syncing.Wait()
+	g.failover.handOver(g.restarting.Load())
 	g.calls.close()
 	g.trunks.close()
 	err := g.agent.Close()
 	g.engine.Close()
 	return err
 }
+
+// ExpectRestart makes Run leave its answered calls to the next process, instead of hanging them up.
+func (g *Gateway) ExpectRestart() { g.restarting.Store(true) }
 
 // Addrs returns the addresses of the listeners for UDP and TCP, and for TLS. That of a disabled
 // listener is the zero value.

@@ -45,11 +45,16 @@ func (n *negotiator) signalSuccess(err error) error {
 
 // openMedia allocates the call's RTP ports, in place of those for an earlier destination.
 func (c *call) openMedia(peer ua.Peer, offering bool) error {
+	return c.openMediaSession(peer, offering, nil)
+}
+
+// openMediaSession is openMedia for a new SDP session, or for one that is resumed.
+func (c *call) openMediaSession(peer ua.Peer, offering bool, resume *rtpleg.State) error {
 	c.closeMedia()
 	g, addr := c.g, peer.Addr.Addr().Unmap()
 	cfg := rtpleg.Config{
 		Peer: addr, LocalAddr: peer.Local, PublicAddr: g.cfg.Network.publicAddressFor(addr), Codecs: g.codecs,
-		SecureSignaling: peer.Transport == ua.TLS, MediaTimeout: g.cfg.MediaTimeout,
+		SecureSignaling: peer.Transport == ua.TLS, MediaTimeout: g.cfg.MediaTimeout, Resume: resume,
 	}
 	if t := c.party.trunk; t != nil {
 		cfg.MediaNetworks, cfg.SRTP = t.MediaNetworks, srtpPolicy(*t, offering)

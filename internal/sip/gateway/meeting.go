@@ -17,6 +17,7 @@ const (
 	joinTimeout        = 30 * time.Second // until the caller is in the meeting or its waiting room
 	waitingRoomTimeout = 30 * time.Minute
 	waitingReminder    = 30 * time.Second
+	joinRetryDelay     = 500 * time.Millisecond
 	requestTimeout     = 5 * time.Second
 	// commandTimeout is the longest pause between * and the digit of a command.
 	commandTimeout = 3 * time.Second
@@ -37,9 +38,25 @@ type attendance struct {
 
 // attendMeeting joins a meeting and stays until the call or the participant session ends.
 func attendMeeting(c *call, ticket phonelink.Ticket) *ending {
-	c.setState(stateJoining)
 	c.updateRecord(func(r *store.CDR) { r.Room = ticket.Room })
-	a := &attendance{call: c, lobby: make(chan wire.Lobby, 8)}
+	c.updateMembership(func(m *membership) { m.Ticket = ticket })
+	for {
+		if e := attendSession(c, ticket); e != nil {
+			return e
+		}
+		// The other gateway has claimed the call, or is a former owner that does not know it yet.
+		c.displaced.Store(true)
+		if !c.g.failover.awaitSync(c) {
+			return c.ending()
+		}
+		c.displaced.Store(false)
+	}
+}
+
+// attendSession returns nil if another gateway has replaced the participant session.
+func attendSession(c *call, ticket phonelink.Ticket) *ending {
+	c.setState(stateJoining)
+	a := &attendance{call: c, lobby: make(chan wire.Lobby, 8), muted: c.membership.Muted}
 	if e := a.joinMeeting(ticket); e != nil {
 		return e
 	}
@@ -50,6 +67,7 @@ func attendMeeting(c *call, ticket phonelink.Ticket) *ending {
 		return c.explainRefusal(err)
 	}
 	defer a.audio.Close()
+	a.audio.SetMuted(a.muted)
 	c.bridge.Store(a.audio)
 	defer c.bridge.Store(nil)
 
@@ -66,7 +84,9 @@ func attendMeeting(c *call, ticket phonelink.Ticket) *ending {
 		case event, open := <-a.client.Events():
 			if !open {
 				<-a.client.Done()
-				c.player.Stop()
+				if c.player.Stop(); errors.Is(a.client.Err(), client.ErrTakenOver) {
+					return nil
+				}
 				return c.explainRefusal(a.client.Err())
 			}
 			a.handleEvent(event)
@@ -78,12 +98,13 @@ func attendMeeting(c *call, ticket phonelink.Ticket) *ending {
 func (a *attendance) joinMeeting(ticket phonelink.Ticket) *ending {
 	ctx, cancel := context.WithCancel(a.ctx)
 	defer cancel()
-	cfg := client.Config{Name: a.party.name, Lobby: a.lobby}
+	cfg := client.Config{Name: a.party.name, Lobby: a.lobby, Pass: a.membership.Pass}
 	bridge.Configure(&cfg)
+	cfg.Publish[0].Muted = a.muted
 	joined := make(chan error, 1)
 	a.tasks.Go(func() {
 		var err error
-		a.client, err = a.g.cfg.Link.Join(ctx, ticket, cfg)
+		a.client, err = a.openSession(ctx, ticket, cfg)
 		joined <- err
 	})
 	timeout := time.After(joinTimeout)
@@ -117,6 +138,21 @@ func (a *attendance) joinMeeting(ticket phonelink.Ticket) *ending {
 	}
 }
 
+// openSession joins. A resumed call retries, since its meeting's node may have failed with its gateway.
+func (a *attendance) openSession(ctx context.Context, ticket phonelink.Ticket, cfg client.Config) (*client.Client, error) {
+	for {
+		joined, err := a.g.cfg.Link.Join(ctx, ticket, cfg)
+		if !a.resumed || phonelink.ReasonOf(err) != phonelink.Unavailable {
+			return joined, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(joinRetryDelay):
+		}
+	}
+}
+
 // handleLobby reports whether the caller has just entered the waiting room.
 func (a *attendance) handleLobby(state wire.Lobby) bool {
 	if state.State != wire.LobbyWaiting || a.waiting {
@@ -137,6 +173,8 @@ func (a *attendance) announceEntry() {
 
 // synchronizeState catches up with a new session, whose earlier events the client did not get.
 func (a *attendance) synchronizeState() {
+	pass := a.client.Pass()
+	a.updateMembership(func(m *membership) { m.Pass = pass })
 	a.announceRecording(a.client.Recording().Active)
 	if encryption := client.EncryptionOf(a.client); encryption != nil {
 		a.recordEncryption(encryption.Status().Mode)
@@ -197,6 +235,7 @@ func (a *attendance) toggleMute() {
 func (a *attendance) setMuted(muted bool, announcement prompt.Name) {
 	a.muted = muted
 	a.audio.SetMuted(muted)
+	a.updateMembership(func(m *membership) { m.Muted = muted })
 	a.player.Play(announcement)
 }
 

@@ -62,6 +62,24 @@ func (t *callTable) add(c *call, source netip.Addr) error {
 	return nil
 }
 
+// adopt admits a call that is already up, whatever the limits.
+func (t *callTable) adopt(c *call, trunk string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byID[c.id] = &tableEntry{call: c, trunk: trunk}
+	t.shares.Acquire(netip.Prefix{})
+	if trunk != "" {
+		t.onTrunk[trunk]++
+	}
+	t.running.Add(1)
+}
+
+func (t *callTable) countFree() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.maxCalls - len(t.byID)
+}
+
 // assignTrunk moves an admitted call to a trunk.
 func (t *callTable) assignTrunk(c *call, trunk store.Trunk) error {
 	t.mu.Lock()
@@ -119,11 +137,15 @@ func (t *callTable) isClosed() bool {
 	return t.closed
 }
 
+func (t *callTable) refuseNewCalls() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
+}
+
 // close refuses new calls, ends the others and waits until they have been removed.
 func (t *callTable) close() {
-	t.mu.Lock()
-	t.closed = true
-	t.mu.Unlock()
+	t.refuseNewCalls()
 	for _, c := range t.list() {
 		c.end(&ending{by: byGateway, reason: errStopping.Error(), cause: causeTemporaryFailure})
 	}

@@ -74,14 +74,28 @@ func StartAppliance(t testing.TB, extra string) *Appliance {
 // StartSeparately starts `sotto serve` without a gateway, and `sotto sip`.
 func StartSeparately(t testing.TB) *Appliance {
 	t.Helper()
+	a := StartWithoutGateway(t)
+	gateway := a.AddGateway(t, "")
+	a.SIP, a.SIPTLS = gateway.SIP, gateway.SIPTLS
+	return a
+}
+
+// StartWithoutGateway starts `sotto serve` without a gateway.
+func StartWithoutGateway(t testing.TB) *Appliance {
+	t.Helper()
 	a := newAppliance(t)
 	a.separate = true
 	a.configFile = writeFile(t, t.TempDir(), "sotto.toml", fmt.Sprintf(applianceConfig, FreePort(t)))
 	a.Start(t)
+	return a
+}
+
+// AddGateway starts a separate gateway. The extra configuration continues the [sip] table.
+func (a *Appliance) AddGateway(t testing.TB, extra string) *Gateway {
+	t.Helper()
 	token, err := exec.Command(a.Binary, "ctl", "-data", a.Dir, "sip", "token").Output()
 	check(t, err)
-	a.startGateway(t, string(token), filepath.Join(a.Dir, "tls", "cert.pem"))
-	return a
+	return startGateway(t, Server{URL: a.URL, CAFile: filepath.Join(a.Dir, "tls", "cert.pem"), GatewayToken: string(token)}, a.Certificate, extra)
 }
 
 // Server is an appliance or cluster that the test has started by itself.
@@ -93,18 +107,18 @@ type Server struct {
 // admin API.
 func StartGateway(t testing.TB, server Server) *Appliance {
 	t.Helper()
-	a := newAppliance(t)
-	a.URL, a.ownerToken = server.URL, server.OwnerToken
-	a.Process = a.startGateway(t, server.GatewayToken, server.CAFile)
+	a := Connect(t, server)
+	gateway := startGateway(t, server, a.Certificate, "")
+	a.Process, a.SIP, a.SIPTLS = gateway.Process, gateway.SIP, gateway.SIPTLS
 	return a
 }
 
-func (a *Appliance) startGateway(t testing.TB, token, caFile string) *Process {
+// Connect returns an Appliance that can only create and join the meetings of a server.
+func Connect(t testing.TB, server Server) *Appliance {
 	t.Helper()
-	config := a.formatGatewayConfig() + fmt.Sprintf("server_url = %q\nserver_token = %q\nserver_ca_file = %q\n", a.URL, strings.TrimSpace(token), caFile)
-	p := StartProcess(t, exec.Command(a.Binary, "sip", "-data", newDataDir(t), "-config", writeFile(t, t.TempDir(), "sotto.toml", config)))
-	p.AwaitOutput(t, gatewayReady)
-	return p
+	a := newAppliance(t)
+	a.URL, a.ownerToken = server.URL, server.OwnerToken
+	return a
 }
 
 func newAppliance(t testing.TB) *Appliance {

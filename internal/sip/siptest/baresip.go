@@ -37,6 +37,8 @@ type PhoneConfig struct {
 	Encryption string
 	// Tone is the frequency that the phone sends, in Hz. The default is PhoneTone.
 	Tone int
+	// Echo sends back the received audio instead of a tone. Unlike Heard, it continues after a re-INVITE.
+	Echo bool
 }
 
 // PhoneTone is the default frequency of a telephone's microphone, in Hz.
@@ -100,6 +102,9 @@ func StartPhone(t testing.TB, cfg PhoneConfig) *Phone {
 	p := &Phone{Address: fmt.Sprintf("127.0.0.1:%d", FreePort(t)), dir: t.TempDir()}
 	control := fmt.Sprintf("127.0.0.1:%d", FreePort(t))
 	config := fmt.Sprintf(baresipConfig, p.Address, control, cmp.Or(cfg.Tone, PhoneTone), p.dir)
+	if cfg.Echo {
+		config = strings.NewReplacer(fmt.Sprint("ausine,", PhoneTone), "aubridge,nil", "ausrc_channels 2", "ausrc_channels 1").Replace(config)
+	}
 	if cfg.Certificate.CertFile != "" {
 		config += fmt.Sprintf("sip_cafile %s\nsip_certificate %s\n", cfg.Certificate.CertFile, cfg.Certificate.bundleFile)
 	}

@@ -6,7 +6,7 @@ import "time"
 type CDR struct {
 	ID        string `json:"id"`
 	CallID    string `json:"callId" doc:"SIP Call-ID."`
-	Gateway   string `json:"gateway"`
+	Gateway   string `json:"gateway" doc:"The last gateway that carried the call."`
 	Direction string `json:"direction" enum:"inbound,outbound"`
 	Trunk     string `json:"trunk,omitempty"`
 	Account   string `json:"account,omitempty" doc:"Registrar account."`
@@ -27,6 +27,7 @@ type CDR struct {
 	Q850         int    `json:"q850,omitempty" doc:"Q.850 cause."`
 	EndedBy      string `json:"endedBy,omitempty" doc:"phone, host or gateway."`
 	CodeAttempts int    `json:"codeAttempts,omitempty" doc:"Meeting codes entered."`
+	Resumptions  int    `json:"resumptions,omitempty" doc:"Times that the call continued on another gateway or after a restart."`
 
 	Signaling  Signaling `json:"signaling"`
 	Media      Media     `json:"media"`

@@ -47,21 +47,32 @@ func (c *CDR) Complete() {
 	}
 }
 
-// AddCDR stores a completed CDR and ends the dial-out attempt with the same ID. Repeating it has no
-// effect.
+// AddCDR stores a completed CDR, deletes the call's checkpoint and ends its dial-out attempt.
+// Repeating it has no effect. It returns ErrMoved for a call that another gateway has claimed.
 func (s *Store) AddCDR(ctx context.Context, c CDR) error {
 	body, err := json.Marshal(c)
 	if err != nil {
 		return fmt.Errorf("sip store: encode CDR: %w", err)
 	}
 	return s.db.Update(ctx, func(tx *db.Tx) error {
-		if _, err := tx.Exec(insertCDR, c.ID, db.Micros(c.StartedAt), c.Direction, c.Trunk, c.Room, c.From, c.To, string(body)); err != nil {
+		if err := s.replaceCheckpoint(tx, c.ID); err != nil {
+			return err
+		}
+		inserted, err := tx.Exec(insertCDR, c.ID, db.Micros(c.StartedAt), c.Direction, c.Trunk, c.Room, c.From, c.To, string(body))
+		if err != nil {
+			return err
+		}
+		if inserted == 0 {
+			var stored string
+			if err = tx.One(selectCDRBody, []any{c.ID}, &stored); err == nil && stored != string(body) {
+				err = ErrMoved
+			}
 			return err
 		}
 		if c.Direction != Outbound {
 			return nil
 		}
-		_, err := tx.Exec(endAttempt, c.BillSeconds, c.ID)
+		_, err = tx.Exec(endAttempt, c.BillSeconds, c.ID)
 		return err
 	})
 }

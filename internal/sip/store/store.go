@@ -1,5 +1,5 @@
 // Package store implements the database of the SIP gateway: trunks, routes, registrar accounts, the
-// dial-out policy, blocks and call detail records (CDRs).
+// dial-out policy, blocks, the checkpoints of calls in progress, and call detail records (CDRs).
 //
 // Call [Open], keep [Store.Run] running, and read settings from [Store.Snapshot].
 //
@@ -27,6 +27,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	db "github.com/sotto-edge/sotto/internal/store"
 )
@@ -74,6 +75,7 @@ type Store struct {
 	db        *db.Store
 	aead      cipher.AEAD
 	id        string
+	owner     string // of checkpoints; see Lease
 	shared    bool
 	retention time.Duration
 	clock     *db.RetentionClock
@@ -92,7 +94,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sip store: %w", err)
 	}
-	s := &Store{shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
+	s := &Store{owner: id.New("gw_"), shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
 	if s.aead, err = cipher.NewGCMWithRandomNonce(block); err != nil {
 		return nil, fmt.Errorf("sip store: %w", err)
 	}

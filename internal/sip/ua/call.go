@@ -3,7 +3,6 @@ package ua
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -303,40 +302,4 @@ func (c *Call) handleInfo(tx *serverTx) {
 		}
 		tx.respond(200)
 	}
-}
-
-// Resume takes over a call from another agent by re-INVITE.
-func (a *Agent) Resume(ctx context.Context, state DialogState, auth Credentials, media MediaFunc) (*Call, error) {
-	if _, err := sipmsg.ParseURI(state.RemoteTarget); err != nil || state.CallID == "" || tagOf(state.Local) == "" ||
-		!state.Peer.IsValid() || !slices.Contains([]Transport{UDP, TCP, TLS}, state.Transport) || state.Secure && state.Transport != TLS {
-		return nil, errors.New("ua: resume call: invalid dialog state")
-	}
-	// The previous agent may have sent requests after it saved the state.
-	const cseqMargin = 100
-	state.LocalCSeq += cseqMargin
-	var f flow
-	var err error
-	var to destination
-	for _, to = range a.findDestinations(ctx, &state, flow{}) {
-		if f, err = a.transports.connect(ctx, to); err == nil {
-			break
-		}
-	}
-	if err != nil {
-		return nil, newLocalError(503, err)
-	}
-	negotiator, err := media(f.Peer)
-	if err != nil {
-		return nil, err
-	}
-	c := newCall(a, state, auth)
-	c.dialog.setFlow(f)
-	c.dialog.update(func(s *DialogState) { s.Dialed, s.ServerName = true, to.serverName })
-	c.offers.setMedia(negotiator)
-	c.start()
-	if err := c.Reinvite(ctx); err != nil {
-		c.Abandon()
-		return nil, err
-	}
-	return c, nil
 }
