@@ -10,6 +10,7 @@ import (
 	"reflect"
 
 	"github.com/sotto-edge/sotto/bench/e2ee"
+	"github.com/sotto-edge/sotto/bench/internal/calls"
 	"github.com/sotto-edge/sotto/bench/internal/faults"
 	"github.com/sotto-edge/sotto/bench/internal/spaces"
 	"github.com/sotto-edge/sotto/bench/internal/terminal"
@@ -32,6 +33,7 @@ type Commands struct {
 
 	Messaging spaces.Command `cmd:"" name:"messaging" help:"Benchmark messaging: durable messages per second, delivery time, memory per client and search time."`
 	Failover  faults.Command `cmd:"" name:"failover" help:"Benchmark the loss of a cluster node: the media gap of each client, compared with plain reconnection."`
+	SIP       calls.Command  `cmd:"" name:"sip" help:"Benchmark the SIP gateway with G.711 calls: CPU and memory per call, answer time, added delay and loss."`
 }
 
 // Names prints the names of the benches, one a line.

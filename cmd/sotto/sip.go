@@ -33,9 +33,12 @@ func (l sipLocation) load(env environment) (config.Config, string, error) {
 	return cfg, cmp.Or(l.Data, datadir.SIP(data)), err
 }
 
-type sipServe struct{ sipLocation }
+type sipServe struct {
+	sipLocation
+	CPUProfile string `name:"cpu-profile" hidden:"" placeholder:"FILE" help:"File for CPU profiles; SIGUSR2 starts and stops profiling."`
+}
 
-// Run serves until SIGINT or SIGTERM.
+// Run serves until SIGINT, SIGTERM or SIGUSR1.
 func (c sipServe) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
@@ -45,6 +48,7 @@ func (c sipServe) Run(env environment) error {
 		}
 		gateway := sipserver.Config{
 			Dir: cmp.Or(c.Data, datadir.SIP(opts.DataDir)), Backups: backups.ScheduleOf(opts.Config.Backup), Version: version, Log: slog.Default(),
+			CPUProfile: c.CPUProfile,
 		}
 		if opts.Config.Log.Format != "json" {
 			gateway.Stdout = env.out // for the banner

@@ -37,7 +37,7 @@ admin_listen = "127.0.0.1:0"
 port = 0
 public_addresses = ["%s"]
 max_participants = %d
-loudest = %[2]d # everybody is forwarded to everybody, as with peers that do not choose
+%s
 
 [kms]
 domain = "" # no process beside the one that is measured
@@ -56,6 +56,9 @@ type Options struct {
 	Profile string // file for CPU profiles, which SIGUSR2 begins and ends; empty: none
 	Public  string // the address that clients are told; empty: 127.0.0.1
 	Config  string // more of the configuration: tables that are not in the bench's own
+	// DefaultLoudest keeps the default of media.loudest. Otherwise all audio is forwarded, as it is by
+	// the servers that Sotto is compared with.
+	DefaultLoudest bool
 	// Inside calls a function where the appliance is to run, in a namespace for instance; nil: here.
 	Inside func(func())
 }
@@ -72,12 +75,16 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 			return c, err
 		}
 	}
+	loudest := fmt.Sprint("loudest = ", max(100, o.People))
+	if o.DefaultLoudest {
+		loudest = ""
+	}
 	var err error
 	o.Inside(func() {
 		s.Process, err = Run(func(dir string) (*exec.Cmd, error) {
 			data = filepath.Join(dir, "data")
 			file := filepath.Join(dir, "sotto.toml")
-			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, cmp.Or(o.Public, "127.0.0.1"), max(100, o.People)), o.Config...), 0o600); err != nil {
+			if err := os.WriteFile(file, append(fmt.Appendf(nil, configuration, cmp.Or(o.Public, "127.0.0.1"), max(100, o.People), loudest), o.Config...), 0o600); err != nil {
 				return nil, err
 			}
 			args := []string{"serve", "-config", file, "-data", data}

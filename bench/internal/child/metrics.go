@@ -11,12 +11,17 @@ import (
 
 // Metrics reads the appliance's own figures, by name and labels as they are written.
 func (s *Server) Metrics(ctx context.Context) (map[string]float64, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Admin+"/metrics", nil)
+	own := http.Client{Transport: &http.Transport{TLSClientConfig: s.admin, DialContext: s.dial, DisableKeepAlives: true}}
+	return ReadMetrics(ctx, &own, s.Admin+"/metrics")
+}
+
+// ReadMetrics reads metrics in the Prometheus text format from a URL.
+func ReadMetrics(ctx context.Context, client *http.Client, url string) (map[string]float64, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, fmt.Errorf("bench: metrics: %w", err)
 	}
-	own := http.Client{Transport: &http.Transport{TLSClientConfig: s.admin, DialContext: s.dial, DisableKeepAlives: true}}
-	resp, err := own.Do(r)
+	resp, err := client.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("bench: metrics: %w", err)
 	}

@@ -1,0 +1,76 @@
+// Package calls is `sotto bench sip`: it places G.711 calls into meetings and measures the SIP
+// gateway's CPU time and memory, its answer time, and the delay and loss of the audio.
+// docs/performance.md describes the method.
+//
+// The server and the gateway are child processes. Nothing is left running when Run returns.
+package calls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/sotto-edge/sotto/bench/internal/report"
+	"github.com/sotto-edge/sotto/bench/internal/terminal"
+)
+
+// Command is `sotto bench sip`.
+type Command struct {
+	Calls        int           `default:"300" help:"Number of concurrent calls."`
+	Participants int           `default:"10" help:"Number of calls per meeting. One of them speaks."`
+	Rate         float64       `default:"50" help:"Calls placed per second."`
+	Duration     time.Duration `default:"20s" placeholder:"D" help:"Length of the measurement once all calls are up (default: 20s)."`
+	Cores        int           `default:"1" help:"GOMAXPROCS of the gateway."`
+	Profile      string        `placeholder:"F.pprof" type:"path" help:"Write a CPU profile of the gateway during the measurement to this file."`
+	JSON         bool          `help:"Print one JSON object instead of the table."`
+	Report       string        `placeholder:"F.html" help:"Write an HTML report with charts to this file."`
+
+	Server string `hidden:"" help:"Server binary to measure (default: this one)." type:"path"`
+}
+
+const (
+	maxCalls        = 4000
+	maxParticipants = 100
+)
+
+// Validate checks the flags.
+func (c *Command) Validate() error {
+	switch {
+	case c.Participants < 2 || c.Participants > maxParticipants:
+		return fmt.Errorf("-participants must be between 2 and %d", maxParticipants)
+	case c.Calls < c.Participants || c.Calls > maxCalls || c.Calls%c.Participants != 0:
+		return fmt.Errorf("-calls must be a multiple of -participants (%d), and at most %d", c.Participants, maxCalls)
+	case !(c.Rate >= 1 && c.Rate <= 10_000):
+		return errors.New("-rate must be between 1 and 10000")
+	case c.Duration < 2*markerInterval:
+		return fmt.Errorf("-duration must be at least %v", 2*markerInterval)
+	case c.Cores < 1:
+		return errors.New("-cores must be at least 1")
+	}
+	return nil
+}
+
+// Run measures and prints the result.
+func (c *Command) Run(t terminal.Terminal) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	self, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("bench: find this program: %w", err)
+	}
+	c.Server = cmp.Or(c.Server, self)
+	r, err := measure(ctx, c, func(step string) {
+		if !c.JSON {
+			fmt.Fprintln(t.Err, step)
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("bench: %w", err)
+	}
+	return report.Give(t.Out, r, c.JSON, c.Report)
+}

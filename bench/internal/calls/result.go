@@ -1,0 +1,131 @@
+package calls
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/sotto-edge/sotto/bench/internal/proc"
+	"github.com/sotto-edge/sotto/bench/internal/quantile"
+	"github.com/sotto-edge/sotto/bench/internal/report"
+)
+
+// result is the object that -json prints. Units are in the names, and CPU ratios are of one core.
+type result struct {
+	Bench        string       `json:"bench"`
+	Machine      proc.Machine `json:"machine"`
+	Calls        int          `json:"calls"` // in a meeting at the end
+	Participants int          `json:"participants"`
+	Cores        int          `json:"gateway_cores"`
+
+	CPURatioPerCall float64          `json:"cpu_ratio_per_call"`
+	CPURatio        float64          `json:"cpu_ratio"`
+	CPURatios       quantile.Samples `json:"cpu_ratios"` // one for each second
+	ServerCPURatio  float64          `json:"server_cpu_ratio"`
+	RSSPerCall      float64          `json:"rss_bytes_per_call"`
+
+	Rate      float64          `json:"invites_per_second"`
+	SetupRate float64          `json:"setups_per_second"`
+	SetupCPU  float64          `json:"setup_cpu_seconds"` // includes the audio of the calls that are up
+	AnswerP99 float64          `json:"answer_seconds_p99"`
+	Answers   quantile.Samples `json:"-"`
+
+	DelayP50   float64 `json:"added_delay_seconds_p50"`
+	DelayP99   float64 `json:"added_delay_seconds_p99"`
+	LossRatio  float64 `json:"loss_ratio"`
+	FramesDue  int64   `json:"frames_due"`
+	FramesLost int64   `json:"frames_lost"`
+	LateTicks  int64   `json:"late_ticks"`
+
+	delays quantile.Samples
+}
+
+// The targets.
+const (
+	targetCallsPerCore = 300
+	targetDelaySeconds = 0.08
+	targetRSSPerCall   = 1.5e6
+	targetSetupRate    = 50
+	// setupTolerance allows for the time that the last caller takes to join.
+	setupTolerance = 0.95
+)
+
+// row is a figure with its target, if it has one.
+type row struct {
+	name, value, target, detail string
+	missed                      bool
+}
+
+func (r *result) listRows() []row {
+	f := fmt.Sprintf
+	return []row{
+		{name: "calls", value: f("%d", r.Calls), detail: f("G.711, in meetings of %d", r.Participants)},
+		{
+			"gateway CPU per call", f("%.3f %%", 100*r.CPURatioPerCall), f("%.3f %%", 100.0/targetCallsPerCore),
+			f("%.2f cores in all; the server uses %.2f", r.CPURatio, r.ServerCPURatio), r.CPURatioPerCall > 1.0/targetCallsPerCore,
+		},
+		{"gateway memory per call", f("%.2f MB", r.RSSPerCall/1e6), f("%.2f MB", targetRSSPerCall/1e6), "", r.RSSPerCall >= targetRSSPerCall},
+		{"set-ups per second", f("%.1f", r.SetupRate), f("%d", targetSetupRate), f("%g offered", r.Rate), r.SetupRate < setupTolerance*targetSetupRate},
+		{name: "answer, p99", value: f("%.0f ms", r.AnswerP99*1e3), detail: f("p50 %.0f ms", r.Answers.At(0.5)*1e3)},
+		{"added delay, p50", f("%.0f ms", r.DelayP50*1e3), f("%.0f ms", targetDelaySeconds*1e3), f("p99 %.0f ms", r.DelayP99*1e3), r.DelayP50 > targetDelaySeconds},
+		{"loss", f("%.3f %%", 100*r.LossRatio), "0", f("%d of %d frames; %d late ticks", r.FramesLost, r.FramesDue, r.LateTicks), r.FramesLost > 0},
+	}
+}
+
+// Text implements report.Result.
+func (r *result) Text() string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "\tmeasured\ttarget\t")
+	for _, row := range r.listRows() {
+		if row.missed {
+			row.target += " (missed)"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", row.name, row.value, row.target, row.detail)
+	}
+	_ = w.Flush() // into memory
+	return b.String()
+}
+
+// Page implements report.Result.
+func (r *result) Page() report.Page {
+	table := report.Table{Title: "Targets", Head: []string{"", "measured", "target"}}
+	for _, row := range r.listRows() {
+		mark := report.Plain
+		if row.missed {
+			mark = report.Bad
+		} else if row.target != "" {
+			mark = report.Good
+		}
+		table.Rows = append(table.Rows, []report.Cell{{Text: row.name, Small: row.detail}, {Text: row.value, Mark: mark}, {Text: row.target}})
+	}
+	var percentiles quantile.Samples
+	for p := 1; p <= 100; p++ {
+		percentiles = append(percentiles, r.delays.At(float64(p)/100))
+	}
+	delay := plotSamples("Delay from telephone to telephone", "percentile", "ms", percentiles, 1e3)
+	delay.Limit, delay.LimitName = targetDelaySeconds*1e3, "target for p50"
+	return report.Page{
+		Title: "sotto bench sip",
+		Lead: fmt.Sprintf("%d G.711 calls in meetings of %d with one speaker each; the gateway has GOMAXPROCS=%d. %s, %d cores, Linux %s.",
+			r.Calls, r.Participants, r.Cores, r.Machine.CPU, r.Machine.Cores, r.Machine.Kernel),
+		Tables: []report.Table{table},
+		Charts: []report.Chart{
+			delay,
+			plotSamples("Time from INVITE to 200", "call", "ms", r.Answers, 1e3),
+			plotSamples("Gateway CPU", "second", "% of a core", r.CPURatios, 100),
+		},
+		Notes: []string{
+			"The delay covers both directions of the gateway and the server between them. It excludes the telephones' own packetization and jitter buffers.",
+			"A frame is lost if its packet is missing, or if it is silent at a listener. Short losses that the gateway conceals are not counted.",
+		},
+	}
+}
+
+func plotSamples(title, x, y string, samples quantile.Samples, scale float64) report.Chart {
+	series := report.Series{Name: "measured"}
+	for i, value := range samples {
+		series.Points = append(series.Points, report.Point{X: float64(i + 1), Y: value * scale})
+	}
+	return report.Chart{Title: title, X: x, Y: y, Series: []report.Series{series}}
+}
