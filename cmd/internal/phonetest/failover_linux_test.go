@@ -71,6 +71,7 @@ func TestCallMovesToAnotherGateway(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	a := siptest.StartWithoutGateway(t)
 	database := "postgres:///?" + strings.Join(strings.Fields(storetest.Postgres.Fresh(t)), "&")
+	t.Setenv("SSL_CERT_FILE", a.Certificate.CertFile) // the second gateway is the TLS client of the phone
 	a.AddGateway(t, formatSharedConfig("second", database))
 	for _, tt := range []struct {
 		name   string

@@ -30,6 +30,8 @@ import (
 func Configure(cfg *client.Config) {
 	cfg.Publish = []client.Publication{{Source: wire.Microphone}}
 	cfg.AutoSubscribe, cfg.AutoSubscribeAudio = false, true
+	// Feedback serves the congestion control and repair of video, and would cost a fifth of the CPU time.
+	cfg.NoFeedback = true
 }
 
 // Bridge is one caller's audio in a meeting. It is safe for concurrent use.
