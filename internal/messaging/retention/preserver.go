@@ -53,7 +53,9 @@ func losesContent(previous, next wire.Message) bool {
 		return true
 	}
 	return slices.ContainsFunc(previous.Reactions, func(before wire.Reactions) bool {
-		return !slices.ContainsFunc(next.Reactions, func(r wire.Reactions) bool { return bytes.Equal(r.Content.Data, before.Content.Data) })
+		return !slices.ContainsFunc(next.Reactions, func(r wire.Reactions) bool {
+			return r.Sender == before.Sender && r.Content.Key == before.Content.Key && bytes.Equal(r.Content.Data, before.Content.Data)
+		})
 	})
 }
 

@@ -314,3 +314,17 @@ func TestErasure(t *testing.T) {
 		f.equal("removed", map[string][]int64{left: {1}}, f.removed)
 	})
 }
+
+func TestHoldPreservesAReactionWhoseCiphertextRemains(t *testing.T) {
+	each(t, func(f *fixture) {
+		ctx, space, reaction := f.Context(), f.create(bob), seal("+1")
+		f.send(alice, space, "text", 0, 0)
+		f.checkResult(f.holds.Place(ctx, officer, "case", wire.HoldScope{Spaces: []string{space}}))
+		f.checkResult(f.Messages.React(ctx, bob, space, 1, wire.Replacement{Epoch: 1, Content: &reaction}))
+		reaction.Key = "kms://example.org/keys/00000000-0000-4000-8000-00000000000e"
+		f.checkResult(f.Messages.React(ctx, bob, space, 1, wire.Replacement{Epoch: 1, Content: &reaction}))
+		f.checkResult(f.Messages.React(ctx, alice, space, 1, wire.Replacement{Epoch: 1, Content: &reaction}))
+		f.checkResult(f.Messages.React(ctx, bob, space, 1, wire.Replacement{}))
+		f.expectRevisions(space, "text +1", "text +1 +1")
+	})
+}
