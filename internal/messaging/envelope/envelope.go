@@ -96,7 +96,7 @@ func Open(key []byte, in Context, data []byte, content any) error {
 	if err != nil {
 		return ErrAuthentication
 	}
-	if err := json.Unmarshal(plaintext, content); err != nil {
+	if err := decodePlaintext(plaintext, content); err != nil {
 		return fmt.Errorf("envelope: malformed content: %w", err)
 	}
 	return nil

@@ -10377,7 +10377,7 @@ var n_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, r_ = 200, i_ = 5e3, a_ = class {
+}, r_ = 200, i_ = 320, a_ = 5e3, o_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -10390,7 +10390,7 @@ var n_ = class {
 		return this.remember(await $(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = [];
+		let t = e.filter((e) => e.endsWith(this.suffix) && e.length <= i_).map((e) => e.slice(0, -this.suffix.length)), n = [];
 		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await $(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
@@ -10403,7 +10403,7 @@ var n_ = class {
 		this.batch = [], this.lookUp(...e).catch(() => setTimeout(() => {
 			for (let t of e) this.requested.delete(t);
 			this.services.changed();
-		}, i_));
+		}, a_));
 	}
 	remember(e) {
 		let t = e.map(({ id: e, name: t, email: n }) => ({
@@ -10414,7 +10414,7 @@ var n_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, o_ = class {
+}, s_ = class {
 	space;
 	transport;
 	report;
@@ -10458,8 +10458,8 @@ var n_ = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, s_ = 2 ** 31, c_ = 4 << 20, l_ = 12, u_ = 255, d_ = (e) => Math.max(1, Math.ceil(e / c_));
-function f_(e) {
+}, c_ = 2 ** 31, l_ = 4 << 20, u_ = 12, d_ = 255, f_ = (e) => Math.max(1, Math.ceil(e / l_));
+function p_(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10467,71 +10467,71 @@ function f_(e) {
 		size: e
 	};
 }
-function p_(e = []) {
+function m_(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function m_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > u_ ? [
+function h_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > d_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var h_ = (e) => typeof e == "object" && e ? e : {}, g_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function __(e) {
-	let { id: t, key: n, size: r } = h_(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && g_(r, 0, s_) ? {
+var g_ = (e) => typeof e == "object" && e ? e : {}, __ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function v_(e) {
+	let { id: t, key: n, size: r } = g_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && __(r, 0, c_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function v_(e) {
-	let [t, { width: n, height: r }] = [__(e), h_(e)];
-	return t && t.size <= 524288 && g_(n, 1, 1024) && g_(r, 1, 1024) ? {
+function y_(e) {
+	let [t, { width: n, height: r }] = [v_(e), g_(e)];
+	return t && t.size <= 524288 && __(n, 1, 1024) && __(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function y_(e) {
+function b_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = h_(e), [i, a] = [__(e), v_(r)];
+		let { name: t, type: n, preview: r } = g_(e), [i, a] = [v_(e), y_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: m_(t),
+			name: h_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function b_({ id: e, size: t }, n) {
+function x_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var x_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function S_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(l_));
+var S_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function C_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(u_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: b_(e, t)
-	}, await x_(e, "encrypt"), n)));
+		additionalData: x_(e, t)
+	}, await S_(e, "encrypt"), n)));
 }
-async function C_(e, t, n) {
+async function w_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, l_),
-		additionalData: b_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await x_(e, "decrypt"), n.subarray(l_)).catch(() => null);
+		iv: n.subarray(0, u_),
+		additionalData: x_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await S_(e, "decrypt"), n.subarray(u_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var w_ = "sotto messaging 1", T_ = 128, E_ = 12, D_ = 16;
-function O_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var T_ = "sotto messaging 1", E_ = 128, D_ = 12, O_ = 16, k_ = 64;
+function A_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		w_,
+		T_,
 		e,
 		t,
 		n,
@@ -10539,70 +10539,84 @@ function O_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function k_(e) {
+function j_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${w_} content`)
+		info: v(`${T_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function A_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / T_) * T_).fill(32);
+function M_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / E_) * E_).fill(32);
 	return n.set(t), n;
 }
-function j_(e) {
-	return E_ + A_(e).length + D_;
+function N_(e) {
+	return D_ + M_(e).length + O_;
 }
-async function M_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(E_)), i = await crypto.subtle.encrypt({
+async function P_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(D_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: O_(t)
-	}, e, A_(n));
+		additionalData: A_(t)
+	}, e, M_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-async function N_(e, t, n) {
+function F_(e) {
+	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
+	try {
+		n = JSON.parse(t);
+	} catch {
+		return null;
+	}
+	let r = 0;
+	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
+		if ("[{".includes(e) && ++r > k_) return null;
+		"]}".includes(e) && r--;
+	}
+	return typeof n == "object" && !Array.isArray(n) ? n : null;
+}
+async function I_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, E_),
-			additionalData: O_(t)
-		}, a = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(i, e, r.subarray(E_))));
-		return typeof a == "object" && !Array.isArray(a) ? a : null;
+			iv: r.subarray(0, D_),
+			additionalData: A_(t)
+		};
+		return F_(await crypto.subtle.decrypt(i, e, r.subarray(D_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var P_ = 32, F_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function I_(e) {
+var L_ = 32, R_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function z_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = y_(e.files);
+	let i = b_(e.files);
 	return {
 		text: t,
-		mentions: F_(n),
+		mentions: R_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function L_(e) {
-	if (j_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
+function B_(e) {
+	if (N_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function R_(e) {
+function V_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function z_(e, t, n) {
+async function H_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10612,14 +10626,14 @@ async function z_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: F_((await e.open({
-			...R_(n),
+		emoji: R_((await e.open({
+			...V_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= P_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = I_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= L_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = z_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10638,12 +10652,12 @@ async function z_(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var B_ = /* @__PURE__ */ new Set([
+var U_ = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), V_ = class {
+]), W_ = class {
 	store;
 	submit;
 	changed;
@@ -10689,7 +10703,7 @@ var B_ = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (e_(e) || B_.has(n)) throw e;
+				if (e_(e) || U_.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10707,12 +10721,12 @@ var B_ = /* @__PURE__ */ new Set([
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
 		}, t_(t.failures++));
 	}
-}, H_ = "[\\p{Script=Latin}\\p{Nd}]", U_ = RegExp(`^${H_}`, "u"), W_ = RegExp(`${H_}$`, "u"), G_ = /[^][\p{M}\uff9e\uff9f]*/gu, K_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), q_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function J_(e, t) {
-	let n = t.map(K_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (U_.test(e) ? `(?<!${H_})` : "") + q_(e) + (W_.test(e) ? `(?!${H_})` : ""));
+}, G_ = "[\\p{Script=Latin}\\p{Nd}]", K_ = RegExp(`^${G_}`, "u"), q_ = RegExp(`${G_}$`, "u"), J_ = /[^][\p{M}\uff9e\uff9f]*/gu, Y_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), X_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Z_(e, t) {
+	let n = t.map(Y_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (K_.test(e) ? `(?<!${G_})` : "") + X_(e) + (q_.test(e) ? `(?!${G_})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(G_)) for (r += K_(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(J_)) for (r += Y_(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -10726,31 +10740,31 @@ function J_(e, t) {
 	}
 	return a;
 }
-function Y_(e, t) {
-	let n = K_(e), r = K_(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (U_.test(e) ? `(?<!${H_})` : "") + q_(e) + (W_.test(e) ? `${H_}*` : "");
+function Q_(e, t) {
+	let n = Y_(e), r = Y_(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (K_.test(e) ? `(?<!${G_})` : "") + X_(e) + (q_.test(e) ? `${G_}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var X_ = 1024, Z_ = 50;
-async function Q_(e, t, n) {
+var $_ = 1024, ev = 50;
+async function tv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > X_) throw new i("too_large", `a query has at most ${X_} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Z_) throw new i("bad_request", `limit must be 1 to ${Z_}`);
+	if (new TextEncoder().encode(r).length > $_) throw new i("too_large", `a query has at most ${$_} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > ev) throw new i("bad_request", `limit must be 1 to ${ev}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
 	try {
-		if ((await e.list()).includes("search")) return await $_(e, t, {
+		if ((await e.list()).includes("search")) return await nv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!$g(e, "no_consent")) throw e;
 	}
-	return ev(t, n, a);
+	return rv(t, n, a);
 }
-async function $_(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function nv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -10772,12 +10786,12 @@ async function $_(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function ev(e, t, n) {
+function rv(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Y_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Q_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -10794,7 +10808,7 @@ function ev(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var tv = 429e5, nv = class {
+var iv = 429e5, av = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -10815,7 +10829,7 @@ var tv = 429e5, nv = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > tv) throw new i("stale_channel");
+			if (s < 0 || s > iv) throw new i("stale_channel");
 			let c = wr(), f = {
 				resource: l,
 				key: u,
@@ -10856,7 +10870,7 @@ var tv = 429e5, nv = class {
 			createdAt: Date.now()
 		};
 	}
-}, rv = "/events", iv = 2e4, av = 3e4, ov = class {
+}, ov = "/events", sv = 2e4, cv = 3e4, lv = class {
 	url;
 	transport;
 	listener;
@@ -10867,7 +10881,7 @@ var tv = 429e5, nv = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Bg + rv, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Bg + ov, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -10875,7 +10889,7 @@ var tv = 429e5, nv = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(iv, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(sv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -10896,8 +10910,8 @@ var tv = 429e5, nv = class {
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(iv, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", rv, e).catch(() => null);
+		this.schedule(sv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", ov, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -10913,16 +10927,16 @@ var tv = 429e5, nv = class {
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(av, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(cv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, sv = 6e5;
-async function cv({ signal: e, waiting: t }, n) {
+}, uv = 6e5;
+async function dv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(sv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(uv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
@@ -10931,20 +10945,20 @@ async function cv({ signal: e, waiting: t }, n) {
 	}
 	throw new i("cancelled");
 }
-var lv = class {
+var fv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await cv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await dv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * c_)), s >= d_(e.size)) return;
-			let o = await t.slice(s * c_, (s + 1) * c_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * l_)), s >= f_(e.size)) return;
+			let o = await t.slice(s * l_, (s + 1) * l_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await S_(e, s, o);
-			await cv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await C_(e, s, o);
+			await dv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -10952,27 +10966,27 @@ var lv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await cv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await dv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return C_(e, t, new Uint8Array(r));
+		return w_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, uv = "image/jpeg", dv = 640, fv = .8, pv = 50 << 20;
-async function mv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > pv) return null;
+}, pv = "image/jpeg", mv = 640, hv = .8, gv = 50 << 20;
+async function _v(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > gv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, dv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, mv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: uv,
-				quality: fv
+				type: pv,
+				quality: hv
 			})
 		};
 	} catch {
@@ -10981,7 +10995,7 @@ async function mv(e) {
 		t?.close();
 	}
 }
-function hv(e) {
+function vv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11000,7 +11014,7 @@ function hv(e) {
 	return null;
 }
 // src/messaging/upload.ts
-var gv = class {
+var yv = class {
 	name;
 	size;
 	host;
@@ -11015,7 +11029,7 @@ var gv = class {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = m_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = h_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11055,10 +11069,10 @@ var gv = class {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > s_) throw new i("file_too_large", `a file has at most ${s_} bytes`);
-		let r = await this.storeFile(e), a = await mv(this.source);
+		if (this.size > c_) throw new i("file_too_large", `a file has at most ${c_} bytes`);
+		let r = await this.storeFile(e), a = await _v(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...f_(a.image.size),
+			...p_(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11076,13 +11090,13 @@ var gv = class {
 			if (!$g(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = f_(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = p_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, _v = "sotto.upload ", vv = 1728e5, yv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, bv = "sotto.upload ", xv = 1728e5, Sv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), bv = class {
+]), Cv = class {
 	backend;
 	writer;
 	resource;
@@ -11093,15 +11107,15 @@ var gv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(_v))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(bv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < vv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < xv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === yv(e) ? __(i) : null;
+					}, a.sealed), o = i?.source === Sv(e) ? v_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11115,9 +11129,9 @@ var gv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: yv(t)
+					source: Sv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(_v + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(bv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11128,28 +11142,28 @@ var gv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(_v + e);
+			localStorage.removeItem(bv + e);
 		} catch {}
 	}
-}, xv = 50, Sv = 3e5, Cv = class {
+}, wv = 50, Tv = 3e5, Ev = class {
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
 		this.host = {
 			changed: n,
-			chunks: new lv(t, r.id),
-			log: new bv(e, i, Wg(r)),
+			chunks: new fv(t, r.id),
+			log: new Cv(e, i, Wg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new gv(this.host, e);
+		return new yv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === d_(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === f_(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11157,9 +11171,9 @@ var gv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Sv) }), r = hv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Tv) }), r = vv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: uv });
+		let a = new Blob([n], { type: pv });
 		return this.cachePreview(e.id, a), a;
 	}
 	noteQueued(e = []) {
@@ -11167,13 +11181,13 @@ var gv = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > xv && this.previews.delete(n);
+		n && this.previews.size > wv && this.previews.delete(n);
 	}
-}, wv = 1e4;
-function Tv({ authId: e }, t) {
+}, Dv = 1e4;
+function Ov({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Ev = class {
+var kv = class {
 	services;
 	space;
 	current = null;
@@ -11202,16 +11216,16 @@ var Ev = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < wv) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Dv) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Wg(t));
-		if (t.peer && o.some((e) => ![t.peer, r.account].includes(Tv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && o.some((e) => ![t.peer, r.account].includes(Ov(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: s,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Dv = class {
+}, Av = class {
 	services;
 	space;
 	writer;
@@ -11234,7 +11248,7 @@ var Ev = class {
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: Tv(e, this.space),
+			account: Ov(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11281,7 +11295,7 @@ var Ev = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => Tv(e, this.space)));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => Ov(e, this.space)));
 		await $(() => this.services.backend.kms.authorize(Wg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
@@ -11296,7 +11310,7 @@ var Ev = class {
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await $(async () => {
-			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => Tv(t, this.space) === e);
+			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => Ov(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11307,7 +11321,7 @@ var Ev = class {
 		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, Ov = class {
+}, jv = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11352,7 +11366,7 @@ var Ev = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, kv = class {
+}, Mv = class {
 	id;
 	resource;
 	members;
@@ -11368,7 +11382,7 @@ var Ev = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new Ev(e, t), this.members = new Dv(e, t, this.writer), this.files = new Cv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new kv(e, t), this.members = new Av(e, t, this.writer), this.files = new Ev(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this;
@@ -11390,7 +11404,7 @@ var Ev = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Ov((t) => this.history({
+		let t = this.timelines.get(e) ?? new jv((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11411,7 +11425,7 @@ var Ev = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		L_(n);
+		B_(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await $(this.writer.prepare({
 			purpose: "message",
@@ -11433,7 +11447,7 @@ var Ev = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(R_(e), { emoji: t }, n)));
+		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(V_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return $(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11464,7 +11478,7 @@ var Ev = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: p_(n.files)
+			files: m_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11495,7 +11509,7 @@ var Ev = class {
 		this.services.changed();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => z_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => H_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11522,10 +11536,10 @@ var Ev = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Av = (e) => e.map((e) => ({
+}, Nv = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), jv = class e {
+})), Pv = class e {
 	account;
 	directory;
 	outbox;
@@ -11550,7 +11564,7 @@ var Ev = class {
 			backend: e,
 			transport: new n_(e),
 			changed: t
-		}, this.channel = new nv(this.services), this.directory = new a_(this.services), this.outbox = new V_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new ov(e.origin, this.services.transport, {
+		}, this.channel = new av(this.services), this.directory = new o_(this.services), this.outbox = new W_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new lv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
@@ -11595,7 +11609,7 @@ var Ev = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Av(t)
+			members: Nv(t)
 		});
 	}
 	async openDirect(e) {
@@ -11609,11 +11623,11 @@ var Ev = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Av([e])
+			members: Nv([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		L_(n);
+		B_(n);
 		let r = wr();
 		return await this.outbox.add({
 			id: r,
@@ -11624,7 +11638,7 @@ var Ev = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Q_(this.channel, this.spaces, e);
+		return tv(this.channel, this.spaces, e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11666,7 +11680,7 @@ var Ev = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!Hg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new kv(this.services, e), r = new o_(n, this.started ? {
+		let n = new Mv(this.services, e), r = new s_(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11720,7 +11734,7 @@ var Ev = class {
 			}
 		}
 	}
-}, Mv = 4096, Nv = class {
+}, Fv = 4096, Iv = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -11731,7 +11745,7 @@ var Ev = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await M_(n, e, t)
+			data: await P_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -11739,7 +11753,7 @@ var Ev = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && N_(r, n, t.data);
+		return r && I_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -11747,9 +11761,9 @@ var Ev = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Mv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Fv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await k_(t)
+			key: await j_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -11759,7 +11773,7 @@ var Ev = class {
 			throw t;
 		}
 	}
-}, Pv = class {
+}, Lv = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -11819,7 +11833,7 @@ var Ev = class {
 	}
 };
 // sdk/src/messaging.ts
-async function Fv({ server: e, credentials: t, identityFingerprint: n }) {
+async function Rv({ server: e, credentials: t, identityFingerprint: n }) {
 	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Ig(a);
 	if (n) {
 		let e = await c.get("trust") ?? await sg(s);
@@ -11846,12 +11860,12 @@ async function Fv({ server: e, credentials: t, identityFingerprint: n }) {
 		await d.signIn(e, n);
 	}
 	u.device = u.state.device;
-	let f = await jv.start({
+	let f = await Pv.start({
 		origin: r,
 		agent: d,
 		account: await d.accountName(),
-		keyring: new Nv(() => d.keys()),
-		outbox: new Pv(c, o("outbox")),
+		keyring: new Iv(() => d.keys()),
+		outbox: new Lv(c, o("outbox")),
 		kms: {
 			resource: async (e) => (await d.keys()).resource(e),
 			createResource: async (e) => (await d.keys()).createResource(e),
@@ -11863,4 +11877,4 @@ async function Fv({ server: e, credentials: t, identityFingerprint: n }) {
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
 	return f;
 }
-export { i as Failure, mg as Meeting, r as SottoRoom, Fv as connectMessaging, pg as join, J_ as locateMatches };
+export { i as Failure, mg as Meeting, r as SottoRoom, Rv as connectMessaging, pg as join, Z_ as locateMatches };

@@ -6,6 +6,8 @@ import { retry } from './transport';
 import { domainOf } from './wire';
 
 const maxLookup = 200;
+/** A mention can name any account. An oversized one would make the lookup of the others fail. */
+const maxAccountLength = 320;
 const failedLookupMs = 5000;
 
 /** An entry of the directory. */
@@ -39,7 +41,7 @@ export class Directory {
 
   /** Returns the entries of accounts, omitting deleted ones and those of other organizations. */
   async lookUp(...accounts: string[]): Promise<Person[]> {
-    const ids = accounts.filter((a) => a.endsWith(this.suffix)).map((a) => a.slice(0, -this.suffix.length));
+    const ids = accounts.filter((a) => a.endsWith(this.suffix) && a.length <= maxAccountLength).map((a) => a.slice(0, -this.suffix.length));
     const people: Person[] = [];
     for (let i = 0; i < ids.length; i += maxLookup) {
       people.push(...this.remember(await retry(() => this.services.backend.agent.lookUpPeople(ids.slice(i, i + maxLookup)))));

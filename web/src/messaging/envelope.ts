@@ -7,6 +7,7 @@ const label = 'sotto messaging 1';
 const paddingBlock = 128;
 const nonceBytes = 12;
 const tagBytes = 16;
+const maxNesting = 64;
 
 /** The associated data of a ciphertext, which opens in no other context. */
 export interface Context {
@@ -53,13 +54,29 @@ export async function seal(key: CryptoKey, context: Context, content: object): P
 /** A decrypted JSON object, whose members have not been validated. */
 export type Plaintext = Readonly<Record<string, unknown>>;
 
+/** Accepts no more than the plaintext services can decode, so that no sender can hide a text from them. */
+export function decodePlaintext(bytes: BufferSource): Plaintext | null {
+  const json = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes); // a byte order mark stays, and is refused
+  let content: unknown;
+  try {
+    content = JSON.parse(json);
+  } catch {
+    return null;
+  }
+  let depth = 0;
+  for (const character of json.replace(/"(?:[^"\\]|\\.)*"/g, '')) {
+    if ('[{'.includes(character) && ++depth > maxNesting) return null;
+    if (']}'.includes(character)) depth--;
+  }
+  return typeof content === 'object' && !Array.isArray(content) ? content as Plaintext | null : null;
+}
+
 /** Returns null if the data fails authentication or holds no JSON object. */
 export async function open(key: CryptoKey, context: Context, data: string): Promise<Plaintext | null> {
   try {
     const bytes = fromBase64(data);
     const parameters = { name: 'AES-GCM', iv: bytes.subarray(0, nonceBytes), additionalData: encodeContext(context) };
-    const content: unknown = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(parameters, key, bytes.subarray(nonceBytes))));
-    return typeof content === 'object' && !Array.isArray(content) ? content as Plaintext | null : null;
+    return decodePlaintext(await crypto.subtle.decrypt(parameters, key, bytes.subarray(nonceBytes)));
   } catch {
     return null;
   }

@@ -8,6 +8,8 @@ import { pieces } from '../../links';
 /** Longer messages are shown as plain text, because some input takes the parser quadratic time. */
 export const maxMarkdownLength = 8000;
 const maxDepth = 16;
+/** The parser pads each row to the width of the header, so a short text can have millions of cells. */
+const maxTableCells = 10_000;
 
 type Tag = 'p' | 'h4' | 'strong' | 'em' | 'del' | 'code' | 'pre' | 'blockquote' | 'ul' | 'ol' | 'li' | 'br' | 'hr' | 'table' | 'tr' | 'th' | 'td' | 'a';
 
@@ -47,11 +49,17 @@ const parser = new Marked({
 
 export function parseMarkdown(text: string): MarkdownNode[] {
   try {
-    if (text.length <= maxMarkdownLength) return convertAll(parser.lexer(text), 0);
+    if (text.length <= maxMarkdownLength && boundTableCells(text) <= maxTableCells) return convertAll(parser.lexer(text), 0);
   } catch {
     // Nesting beyond the stack.
   }
   return [{ tag: 'p', children: [text] }];
+}
+
+/** The widest line that can be a table's delimiter row, times the number of lines. */
+function boundTableCells(text: string): number {
+  const lines = text.split(/[\r\n]/);
+  return lines.length * Math.max(...lines.map((line) => line.match(/-[:\s]*\|/g)?.length ?? 0));
 }
 
 function convertAll(tokens: readonly Token[], depth: number): MarkdownNode[] {
