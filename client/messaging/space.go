@@ -150,6 +150,9 @@ func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
 	if time.Since(key.fetched) < currentKeyLifetime {
 		return key, nil
 	}
+	if uri, _ := kmswire.ParseURI(s.resource); s.peer != "" && uri.Host != wire.DomainOf(s.peer) && uri.Host != wire.DomainOf(s.client.account) {
+		return key, permanent{ErrForeignMember} // the KMS of a third organization holds the keys
+	}
 	fetched := time.Now()
 	state, err := s.client.fetchState(ctx, s.id)
 	if err != nil {

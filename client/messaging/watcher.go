@@ -26,7 +26,7 @@ type MessageEvent struct {
 }
 
 // SpaceEvent reports that the account has joined or left a space, that its title or members
-// have changed, or that messages have expired.
+// have changed, that messages have expired, or that the space was restored from a backup.
 type SpaceEvent struct {
 	Space *Space
 	Left  bool
@@ -157,6 +157,10 @@ func (w *Watcher) follow(state wire.Space, changed bool) {
 		}
 		f = &followed{newSpace(w.client, state), position, state.Epoch, state.Expired}
 		w.spaces[state.ID] = f
+	}
+	if state.Version < f.Version { // the appliance was restored from a backup, and uses the versions again
+		f.Position, changed = Position{state.Version, state.Sequence}, true
+		w.cursor[state.ID] = f.Position
 	}
 	if changed || f.epoch != state.Epoch || f.expired != state.Expired {
 		f.epoch, f.expired = state.Epoch, state.Expired

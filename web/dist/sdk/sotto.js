@@ -10425,8 +10425,11 @@ var n_ = class {
 	}
 	refresh(e) {
 		return this.enqueue(async () => {
-			let t = e ?? await this.transport.call("GET", `/spaces/${this.space.id}`);
-			await this.space.update(t), t.version > this.position.version && await this.catchUp();
+			let t = e && e.version >= this.position.version ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
+			t.version < this.position.version && (this.position = {
+				version: t.version,
+				sequence: t.sequence
+			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && await this.catchUp();
 		});
 	}
 	receive(e) {
@@ -11217,7 +11220,9 @@ var kv = class {
 	async fetchSendingKey() {
 		let e = Date.now();
 		if (this.current && Math.abs(e - this.current.fetchedAt) < Dv) return this.current;
-		let { space: t, services: { transport: n, backend: r } } = this, { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Wg(t));
+		let { space: t, services: { transport: n, backend: r } } = this;
+		if (t.peer && ![t.peer, r.account].map(Ug).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Wg(t));
 		if (t.peer && o.some((e) => ![t.peer, r.account].includes(Ov(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: s,
@@ -11360,6 +11365,9 @@ var kv = class {
 		let t = [...this.bySequence.values()].filter((t) => t.sequence <= e);
 		for (let { sequence: e } of t) this.bySequence.delete(e);
 		return this.sorted = null, t.filter((e) => e.replies > 0);
+	}
+	reload() {
+		this.bySequence.clear(), this.floor = Infinity, this.expired = 0, this.sorted = null, this.loadOlder().catch(() => void 0);
 	}
 	async loadPage() {
 		let { messages: e, more: t } = await this.fetchPage(this.loaded ? this.floor : 0);
@@ -11507,6 +11515,10 @@ var kv = class {
 			};
 		}
 		this.services.changed();
+	}
+	rewind(e) {
+		this.state = e, this.writer.forgetKey();
+		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
 		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => H_(t, this.resource, e))));

@@ -4,6 +4,7 @@ import { Follower } from './follower';
 import { Space } from './space';
 import type { Transport } from './transport';
 import type * as wire from './wire';
+import { Writer } from './writer';
 
 const notice = (sequence: number, version: number): wire.Message => ({ sequence, version, id: `m${sequence}`, kind: 'joined', sender: 'b@x', created: '2026-01-01T00:00:00Z' });
 
@@ -23,6 +24,31 @@ test('a gap in the versions is read from the changes, and each message is new on
   expect(reported).toEqual([[2, true], [1, false], [3, true], [4, true]]);
   expect(space.timeline().messages.map((message) => message.version)).toEqual([6, 2, 5, 4]);
   expect(space.info.unread).toBe(3);
-  await follower.refresh({ ...state, expired: 2 });
+  await follower.refresh({ ...state, version: 6, expired: 2 });
   expect(space.timeline().messages.map((message) => message.sequence)).toEqual([3, 4]);
+});
+
+test('after a restore from a backup, messages with reused versions are reported', async () => {
+  const restored = { id: 's', domain: 'x', epoch: 1, sequence: 1, version: 1, expired: 0, read: 1, mentioned: 0 } as wire.Space;
+  let state = { ...restored, epoch: 2, sequence: 2, version: 2 };
+  let messages = [notice(1, 1), notice(2, 2)];
+  const transport = { call: async (_: string, path: string) => (path === '/spaces/s' ? state : { messages, more: false }) } as Transport;
+  const space = new Space({ transport, backend: { account: 'a@x' } as Backend, changed: () => {} }, state);
+  const reported: [string, boolean][] = [];
+  const follower = new Follower(space, { version: 2, sequence: 2 }, transport, (message, isNew) => reported.push([message.id, isNew]));
+  await space.timeline().loadOlder();
+  await follower.refresh(restored); // only an overtaken response
+  expect(space.info.sequence).toBe(2);
+
+  [state, messages] = [restored, [notice(1, 1)]];
+  await follower.refresh(restored);
+  await space.timeline().loadOlder();
+  await follower.receive({ ...notice(2, 2), id: 'later' });
+  expect(reported).toEqual([['later', true]]);
+  expect(space.timeline().messages.map(({ id }) => id)).toEqual(['m1', 'later']);
+});
+
+test('nothing is encrypted for a direct space at the KMS of a third organization', async () => {
+  const writer = new Writer({ transport: {} as Transport, backend: { account: 'a@x' } as Backend, changed: () => {} }, { id: 's', domain: 'y', peer: 'b@x' } as wire.Space);
+  await expect(writer.prepare({ purpose: 'message' }, {}, async () => {})()).rejects.toMatchObject({ code: 'foreign_member' });
 });

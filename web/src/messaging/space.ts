@@ -186,6 +186,13 @@ export class Space {
     this.services.changed();
   }
 
+  /** @internal Discards all that is known beyond an earlier state. */
+  rewind(state: wire.Space): void {
+    this.state = state;
+    this.writer.forgetKey();
+    for (const timeline of this.timelines.values()) timeline.reload();
+  }
+
   /** @internal Decrypts messages, and merges them into the timelines and the unread state. */
   async absorb(stored: readonly wire.Message[]): Promise<Message[]> {
     const { keyring, account } = this.services.backend;

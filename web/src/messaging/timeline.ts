@@ -77,6 +77,15 @@ export class Timeline {
     return discarded.filter((m) => m.replies > 0);
   }
 
+  /** @internal Discards all messages, and loads the latest page. */
+  reload(): void {
+    this.bySequence.clear();
+    this.floor = Infinity;
+    this.expired = 0;
+    this.sorted = null;
+    this.loadOlder().catch(() => undefined); // the next call loads it
+  }
+
   private async loadPage(): Promise<void> {
     const { messages, more } = await this.fetchPage(this.loaded ? this.floor : 0);
     for (const message of messages) this.merge(message);

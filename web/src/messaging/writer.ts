@@ -5,7 +5,7 @@ import { Failure } from '../api';
 import type { Context } from './envelope';
 import type { Services } from './services';
 import { hasCode } from './transport';
-import { resourceOf } from './wire';
+import { domainOf, resourceOf } from './wire';
 import type * as wire from './wire';
 
 // Bounds how long an appliance that hides a removal can keep a sender on the old key.
@@ -58,6 +58,9 @@ export class Writer {
     const fetchedAt = Date.now(); // unlike performance.now(), it advances while the device sleeps
     if (this.current && Math.abs(fetchedAt - this.current.fetchedAt) < currentKeyLifetimeMs) return this.current;
     const { space, services: { transport, backend } } = this;
+    if (space.peer && ![space.peer, backend.account].map(domainOf).includes(space.domain)) {
+      throw new Failure('foreign_member', 'the KMS of a third organization holds the keys of this direct space');
+    }
     const { epoch } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
     const { authorizations, currentKeyUri = '' } = await backend.kms.resource(resourceOf(space));
     if (space.peer && authorizations.some((a) => ![space.peer, backend.account].includes(accountOf(a, space)))) {
