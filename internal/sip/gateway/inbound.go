@@ -263,6 +263,12 @@ func (in *incoming) answerCall(c *call, to destination) {
 	}
 	var dialog *ua.Call
 	err := c.openMedia(in.Peer, len(in.Offer) == 0)
+	// The source of a datagram may be forged, even if it is a trunk's. Until the ACK, media would flood
+	// a third party, or let the sender hear a meeting.
+	unproven := in.Peer.Transport == ua.UDP
+	if err == nil {
+		c.media.SuspendSending(unproven)
+	}
 	if err == nil && len(in.Offer) > 0 {
 		err = c.media.prepareAnswer(in.Offer)
 	}
@@ -275,6 +281,14 @@ func (in *incoming) answerCall(c *call, to destination) {
 	}
 	in.g.counters.inbound.Add(1)
 	c.run(dialog, func() *ending {
+		if unproven {
+			select {
+			case <-dialog.Reached():
+				c.media.SuspendSending(false)
+			case <-c.ctx.Done():
+				return c.ending()
+			}
+		}
 		switch {
 		case to.keypad:
 			return c.askForMeeting()

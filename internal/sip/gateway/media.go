@@ -56,6 +56,7 @@ func (c *call) openMediaSession(peer ua.Peer, offering bool, resume *rtpleg.Stat
 		Peer: addr, LocalAddr: peer.Local, PublicAddr: g.cfg.Network.publicAddressFor(addr), Codecs: g.codecs,
 		SecureSignaling: peer.Transport == ua.TLS, MediaTimeout: g.cfg.MediaTimeout, Resume: resume,
 	}
+	cfg.UntrustedSDP = c.party.trunk == nil && c.party.account == ""
 	if t := c.party.trunk; t != nil {
 		cfg.MediaNetworks, cfg.SRTP = t.MediaNetworks, srtpPolicy(*t, offering)
 		if len(t.Codecs) > 0 {

@@ -28,6 +28,7 @@ type channel struct {
 	destination netip.AddrPort
 	latched     bool // destination is a source of valid packets
 	heardAt     tick // last valid packet from destination
+	suspended   bool // nothing may be sent
 
 	encrypted   bool
 	srtp        *srtpSession // nil without encryption and during a DTLS handshake
@@ -44,7 +45,7 @@ func (c *channel) setPeer(signaled netip.AddrPort, cfg *Config) {
 	case host == cfg.Peer:
 	case host.Is4() != cfg.Peer.Is4(), !host.IsGlobalUnicast() && !(host.IsLoopback() && cfg.Peer.IsLoopback()):
 		c.signaled, c.destination = netip.AddrPort{}, netip.AddrPortFrom(cfg.Peer, signaled.Port())
-	case isInternal(host) && !isInternal(cfg.Peer) && !cfg.isMediaNetwork(host):
+	case cfg.UntrustedSDP, isInternal(host) && !isInternal(cfg.Peer) && !cfg.isMediaNetwork(host):
 		c.destination = netip.AddrPortFrom(cfg.Peer, signaled.Port())
 	}
 }
@@ -76,8 +77,11 @@ func (c *channel) latchSource(source netip.AddrPort, now tick) {
 	c.destination, c.latched, c.heardAt = source, true, now
 }
 
-// canSend reports whether the channel has a destination and, if it needs them, keys.
-func (c *channel) canSend() bool { return c.destination.IsValid() && (!c.encrypted || c.srtp != nil) }
+// isOpen reports whether the channel has a destination to which it may send.
+func (c *channel) isOpen() bool { return c.destination.IsValid() && !c.suspended }
+
+// canSend reports whether the channel is open and, if it needs them, has keys.
+func (c *channel) canSend() bool { return c.isOpen() && (!c.encrypted || c.srtp != nil) }
 
 // sendPacket protects a packet in place and reports whether it was sent. canSend must be true.
 func (c *channel) sendPacket(packet []byte, isRTCP bool) bool {

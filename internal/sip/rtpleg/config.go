@@ -5,7 +5,7 @@
 // exchanges 20 ms frames of mono PCM with a [Processor].
 //
 // Guarantees:
-//   - A negotiated leg sends RTP every 20 ms, also in silence, unless the call is on hold.
+//   - A negotiated leg sends RTP every 20 ms, also in silence, unless it is on hold or suspended.
 //   - Media is accepted only from the hosts in the SDP and in [Config].
 //   - A leg's sample rate never changes, even if its codec does.
 //   - An offer that is refused leaves the session as it was.
@@ -52,6 +52,9 @@ type Config struct {
 	// Peer is the address of the SIP peer: the source of an incoming INVITE or the destination of an
 	// outgoing one. Media may come from it as well as from the address in the SDP. It is required.
 	Peer netip.Addr
+	// UntrustedSDP keeps the peer from directing media at a third party: the leg sends to another host
+	// than Peer only after it has received media from that host.
+	UntrustedSDP bool
 	// MediaNetworks lists further sources of media, such as the networks of a trunk.
 	MediaNetworks []netip.Prefix
 	// LocalAddr is the address to bind. If it is invalid, unspecified or not of Peer's family, the

@@ -169,7 +169,7 @@ func (a *association) ReadFrom(p []byte) (int, net.Addr, error) {
 func (a *association) WriteTo(p []byte, _ net.Addr) (int, error) {
 	a.leg.mu.Lock()
 	defer a.leg.mu.Unlock()
-	if c := a.channel; c.association == a && c.destination.IsValid() {
+	if c := a.channel; c.association == a && c.isOpen() {
 		c.socket.send(p, c.destination)
 	}
 	return len(p), nil

@@ -161,6 +161,14 @@ func (l *Leg) Accept(answer []byte) error {
 	return nil
 }
 
+// SuspendSending stops or resumes all output of the leg, including RTCP and DTLS. Use it while the
+// address of the SIP peer may be forged.
+func (l *Leg) SuspendSending(suspended bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.rtp.suspended, l.rtcp.suspended = suspended, suspended
+}
+
 // SampleRate returns 8000 or 16000, or 0 until the first Answer or Accept has succeeded.
 func (l *Leg) SampleRate() int {
 	l.mu.Lock()

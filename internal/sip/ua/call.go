@@ -22,6 +22,8 @@ type Call struct {
 	peerHungUp     bool                   // owned by run
 	digits         chan byte
 	established    atomic.Bool
+	reached        chan struct{}
+	markReached    func()
 
 	ctx      context.Context // canceled when the call ends
 	cancel   context.CancelFunc
@@ -48,6 +50,8 @@ func newCall(a *Agent, state DialogState, auth Credentials) *Call {
 		digits: make(chan byte, 64), released: make(chan struct{}), inbox: make(chan *serverTx, 32),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.reached = make(chan struct{})
+	c.markReached = sync.OnceFunc(func() { close(c.reached) })
 	c.offers = offerAnswer{call: c, idle: make(chan struct{}, 1)}
 	c.offers.idle <- struct{}{}
 	c.timer.call = c
@@ -85,6 +89,10 @@ func (c *Call) Peer() Peer {
 
 // UserAgent returns the peer's User-Agent or Server header.
 func (c *Call) UserAgent() string { return c.State().UserAgent }
+
+// Reached is closed at the peer's first request in the dialog, which for an incoming call is normally
+// the ACK. That request has the agent's tag, so it proves that the peer receives at its address.
+func (c *Call) Reached() <-chan struct{} { return c.reached }
 
 // Digits delivers the keys sent by INFO: '0'-'9', '*', '#' and 'A'-'D'.
 func (c *Call) Digits() <-chan byte { return c.digits }
@@ -225,6 +233,7 @@ func (c *Call) handleEvent(ctx context.Context) {
 	select {
 	case tx := <-c.inbox:
 		if c.admitRequest(tx) {
+			c.markReached()
 			c.handleRequest(tx)
 		}
 	case <-c.unacknowledged.due:
