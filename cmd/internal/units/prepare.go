@@ -177,10 +177,7 @@ func lookupAccount(name string) (a account, err error) {
 // own creates a directory and gives it and its contents to the account. If the directory is the
 // account's already, only two levels are examined, which finds what root has copied there.
 func (a account) own(dir string, group int, mode os.FileMode) error {
-	if err := atomicfile.Folder(dir); err != nil {
-		return err
-	}
-	root, err := os.OpenRoot(dir) // keeps links that the account has planted from leading elsewhere
+	root, err := openDirectory(dir) // keeps links that the account has planted from leading elsewhere
 	if err != nil {
 		return err
 	}

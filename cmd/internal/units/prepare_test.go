@@ -68,3 +68,32 @@ func TestOwnStaysInsideDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnFollowsOnlyLinksOfRoot(t *testing.T) {
+	a, destination, outside := account{60900, 60900}, t.TempDir(), t.TempDir()
+	createFiles(t, outside+"/core/key", outside+"/volume/file")
+	readOwner := func(path string) uint32 {
+		var stat syscall.Stat_t
+		if err := syscall.Stat(path, &stat); err != nil {
+			t.Fatal(err)
+		}
+		return stat.Uid
+	}
+	for link, target := range map[string]string{"last": outside + "/core", "parent": outside} {
+		if err := errors.Join(os.Symlink(target, destination+"/"+link), os.Lchown(destination+"/"+link, a.uid, a.gid)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, dir := range []string{"last", "parent/core"} {
+		if err := a.own(destination+"/"+dir, a.gid, 0o700); err == nil || readOwner(outside+"/core/key") != 0 {
+			t.Errorf("%s: the user's link was followed: error %v", dir, err)
+		}
+	}
+	relative := filepath.Join("..", filepath.Base(outside), "volume")
+	if err := errors.Join(os.Symlink(relative, destination+"/moved"), a.own(destination+"/moved", a.gid, 0o700), a.own(destination+"/missing/new", a.gid, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if readOwner(outside+"/volume/file") != 60900 || readOwner(destination+"/missing/new") != 60900 {
+		t.Error("root's link was not followed, or a missing directory was not created")
+	}
+}
