@@ -6,7 +6,8 @@
 // Guarantees:
 //   - An INVITE allocates no media unless it comes from a trunk, passes digest authentication or
 //     has the code of an existing meeting in its Request-URI.
-//   - Every call that passes that check leaves one CDR, as does every request to dial out.
+//   - Every call that passes that check leaves one CDR, as does every request to dial out. Refusals
+//     of unauthenticated callers are recorded at a limited rate.
 //   - Keypad digits and meeting codes appear in neither logs nor CDRs.
 //   - An answered call has a checkpoint in the database. If its gateway fails, another gateway or the
 //     next process resumes it by re-INVITE or ends it, and it still leaves one CDR.

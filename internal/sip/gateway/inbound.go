@@ -224,7 +224,8 @@ func (in *incoming) newCall(from string) *call {
 	if t := in.party.trunk; t != nil && t.Register && to == t.Username {
 		to = in.To.User // the Request-URI is the registered contact
 	}
-	route, routed := in.findRoute()
+	// A route that matches another header does not make a code a telephone number.
+	route, routed := in.settings.InboundRoute(in.party.trunkName(), to)
 	if _, isCode := id.ParseCode(to); isCode && (!routed || route.Number == "*") {
 		to = "meeting-code"
 	}
@@ -311,7 +312,8 @@ func rejectionOfMedia(err error) ua.Rejection {
 	return ua.Rejection{Status: 500, Cause: causeTemporaryFailure, Text: err.Error()}
 }
 
-// refuse rejects a call and writes its CDR.
+// refuse rejects a call and writes its CDR. For unauthenticated callers, whose addresses may be forged,
+// the log line and the CDR have the rate limit of refuseUnrecorded.
 func (in *incoming) refuse(c *call, r ua.Rejection) {
 	by := byGateway
 	if in.Context().Err() != nil && !in.g.calls.isClosed() {
@@ -320,7 +322,17 @@ func (in *incoming) refuse(c *call, r ua.Rejection) {
 		in.g.counters.refused.Add(1)
 	}
 	in.Reject(r)
-	c.log.Info("sip: call refused", "status", r.Status, "reason", r.Text, "peer", in.Peer.Addr.String(), "trunk", in.party.trunkName())
+	log := c.log
+	if in.party.trunk == nil && in.party.account == "" {
+		suppressed, ok := in.g.refusalLog.allow(time.Now())
+		if !ok {
+			c.closeMedia()
+			in.g.calls.remove(c)
+			return
+		}
+		log = log.With("suppressed", suppressed)
+	}
+	log.Info("sip: call refused", "status", r.Status, "reason", r.Text, "peer", in.Peer.Addr.String(), "trunk", in.party.trunkName())
 	c.updateRecord(func(record *store.CDR) { record.Status = r.Status })
 	c.finish(&ending{by: by, reason: r.Text, cause: r.Cause})
 }
