@@ -150,7 +150,7 @@ func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
 	if time.Since(key.fetched) < currentKeyLifetime {
 		return key, nil
 	}
-	if uri, _ := kmswire.ParseURI(s.resource); s.peer != "" && uri.Host != wire.DomainOf(s.peer) && uri.Host != wire.DomainOf(s.client.account) {
+	if s.peer != "" && s.client.isForeign(s.domain) && s.domain != wire.DomainOf(s.peer) {
 		return key, permanent{ErrForeignMember} // the KMS of a third organization holds the keys
 	}
 	fetched := time.Now()
@@ -161,9 +161,6 @@ func (s *Space) fetchSendingKey(ctx context.Context) (sendingKey, error) {
 	resource, err := s.fetchResource(ctx)
 	if err != nil {
 		return key, err
-	}
-	if s.peer != "" && s.client.isForeign(s.domain) && s.domain != wire.DomainOf(s.peer) { // a third organization holds the keys
-		return key, permanent{ErrForeignMember}
 	}
 	if s.peer == "" && len(resource.Authorizations) > state.Members && !s.client.isForeign(s.domain) {
 		// A foreign member may have left. Listing removes it at the KMS, which rotates the key.

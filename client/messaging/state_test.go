@@ -18,6 +18,9 @@ func TestDirectSpaceAtAThirdOrganizationIsRefused(t *testing.T) {
 
 func TestWatcherFollowsARestoredSpace(t *testing.T) {
 	w := &Watcher{client: &Client{}, spaces: map[string]*followed{}, cursor: Cursor{testSpace: {Version: 90, Sequence: 70}}}
+	if w.follow(wire.Space{ID: testSpace, Version: 80, Unreachable: true}, false); w.Cursor()[testSpace].Version != 90 {
+		t.Error("the last known state of an unreachable space moved the cursor")
+	}
 	w.follow(wire.Space{ID: testSpace, Version: 9, Sequence: 7}, false)
 	if err := w.handle(t.Context(), wire.Event{Type: wire.TypeMessage, Space: testSpace, Message: &wire.Message{Version: 10, Sequence: 8}}); err != nil {
 		t.Fatal(err)

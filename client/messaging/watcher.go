@@ -158,7 +158,7 @@ func (w *Watcher) follow(state wire.Space, changed bool) {
 		f = &followed{newSpace(w.client, state), position, state.Epoch, state.Expired}
 		w.spaces[state.ID] = f
 	}
-	if state.Version < f.Version { // the appliance was restored from a backup, and uses the versions again
+	if state.Version < f.Version && !state.Unreachable { // the appliance was restored from a backup, and uses the versions again
 		f.Position, changed = Position{state.Version, state.Sequence}, true
 		w.cursor[state.ID] = f.Position
 	}

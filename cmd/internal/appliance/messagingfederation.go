@@ -62,7 +62,7 @@ func openFederation(a *appliance, m *messaging, service *spaces.Config) (none fe
 		Domain: a.cfg.KMS.Domain, Peers: peers, Key: ed25519.NewKeyFromSeed(key[:]), Transport: transport, Database: service.Database,
 		Clients: m.hub, Policy: m.policy.contacts, CheckTransfer: m.files.CheckForeignTransfer, Log: a.log,
 	})
-	service.Publishers = append(service.Publishers, s)
+	service.Publishers, service.CheckMember = append(service.Publishers, s), federation.GuardSpaceIDs(service.CheckMember)
 	obs.Expose(a.metrics, "sotto_messaging_federation", func() (federation.Stats, error) { return s.Stats(), nil })
 	a.group.Go("messaging federation", s.Run)
 	return federationLinks{s}, nil

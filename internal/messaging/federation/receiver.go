@@ -2,6 +2,7 @@ package federation
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
@@ -79,12 +80,14 @@ func (s *Service) deliver(ctx context.Context, p *peer, d delivery) error {
 	}); err != nil {
 		return err
 	}
-	e := d.Event
-	if len(recipients) == 0 || !slices.Contains(relayedTypes, e.Type) || (e.Type == wire.TypeMessage) != (e.Message != nil) || estimateBytes(delivery{Event: e}) > maxEventBytes {
+	in := d.Event
+	e := wire.Event{Type: in.Type, Space: in.Space, Message: in.Message, Account: in.Account, Sequence: in.Sequence, Thread: in.Thread}
+	frame, err := json.Marshal(e)
+	if len(recipients) == 0 || !slices.Contains(relayedTypes, e.Type) || (e.Type == wire.TypeMessage) != (e.Message != nil) || err != nil || len(frame) > maxEventBytes {
 		s.refusedEvents.Add(1)
 		return nil
 	}
-	s.cfg.Clients.Publish(recipients, wire.Event{Type: e.Type, Space: e.Space, Message: e.Message, Account: e.Account, Sequence: e.Sequence, Thread: e.Thread})
+	s.cfg.Clients.Publish(recipients, e)
 	return nil
 }
 

@@ -8,6 +8,7 @@ CREATE TABLE msg_foreign_space (
   PRIMARY KEY (account, space)
 );
 CREATE INDEX msg_foreign_space_domain ON msg_foreign_space (domain);
+CREATE INDEX msg_foreign_space_id ON msg_foreign_space (space);
 
 -- +goose Down
 DROP TABLE msg_foreign_space;
