@@ -10390,7 +10390,7 @@ var n_ = class {
 		return this.remember(await $(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.endsWith(this.suffix) && e.length <= i_).map((e) => e.slice(0, -this.suffix.length)), n = [];
+		let t = e.filter((e) => e.length <= i_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
 		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await $(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
@@ -10400,17 +10400,26 @@ var n_ = class {
 	}
 	lookUpBatch() {
 		let { batch: e } = this;
-		this.batch = [], this.lookUp(...e).catch(() => setTimeout(() => {
-			for (let t of e) this.requested.delete(t);
-			this.services.changed();
-		}, a_));
+		this.batch = [];
+		for (let t of new Set(e.map(Ug))) {
+			let n = e.filter((e) => Ug(e) === t);
+			this.lookUp(...n).catch(() => setTimeout(() => {
+				for (let e of n) this.requested.delete(e);
+				this.services.changed();
+			}, a_));
+		}
 	}
 	remember(e) {
-		let t = e.map(({ id: e, name: t, email: n }) => ({
+		let t = e.map(({ id: e, name: t, email: n, domain: r, organization: i }) => r ? {
+			account: `${e}@${r}`,
+			name: t,
+			email: n,
+			organization: i ?? r
+		} : {
 			account: e + this.suffix,
 			name: t,
 			email: n
-		}));
+		});
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
@@ -10429,7 +10438,7 @@ var n_ = class {
 			t.version < this.position.version && (this.position = {
 				version: t.version,
 				sequence: t.sequence
-			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && await this.catchUp();
+			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && !t.unreachable && await this.catchUp();
 		});
 	}
 	receive(e) {
@@ -11193,9 +11202,10 @@ function Ov({ authId: e }, t) {
 var kv = class {
 	services;
 	space;
+	repairMembers;
 	current = null;
-	constructor(e, t) {
-		this.services = e, this.space = t;
+	constructor(e, t, n) {
+		this.repairMembers = n, this.services = e, this.space = t;
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -11222,10 +11232,12 @@ var kv = class {
 		if (this.current && Math.abs(e - this.current.fetchedAt) < Dv) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
 		if (t.peer && ![t.peer, r.account].map(Ug).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a } = await n.attempt("GET", `/spaces/${t.id}`), { authorizations: o, currentKeyUri: s = "" } = await r.kms.resource(Wg(t));
-		if (t.peer && o.some((e) => ![t.peer, r.account].includes(Ov(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Wg(t)), c = t.domain === Ug(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Wg(t)));
+		let { authorizations: l, currentKeyUri: u = "" } = s;
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Ov(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
-			uri: s,
+			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
@@ -11252,16 +11264,16 @@ var kv = class {
 		return this.listed?.some(({ account: t }) => Ug(t) !== e) ?? !1;
 	}
 	async list() {
-		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
+		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
 			account: Ov(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
-		let r = n.map(({ account: e, role: t }) => ({
+		let i = r.map(({ account: e, role: t }) => ({
 			account: e,
 			moderator: t === "moderator"
 		}));
-		return e !== this.requests && this.listed || (this.listed = r), this.services.changed(), await this.repair(t, n), r.map((e) => ({
+		return e !== this.requests && this.listed || (this.listed = i), this.services.changed(), this.isGuest || await this.repair(t, r, n), i.map((e) => ({
 			...e,
 			read: this.positions.get(e.account) ?? 0
 		}));
@@ -11277,10 +11289,21 @@ var kv = class {
 		let t = e === this.services.backend.account, n = (e) => (n) => {
 			if (!t || !$g(n, e)) throw n;
 		};
-		t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden")), await this.change({ remove: [e] }).catch(n("not_found"));
+		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
 	noteRead(e, t) {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
+	}
+	get isGuest() {
+		return this.space.domain !== Ug(this.services.backend.account);
+	}
+	checkHost() {
+		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
+	}
+	async completeDepartures(e) {
+		let t = [];
+		for (let n of this.isGuest ? [] : e) Ug(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
@@ -11288,18 +11311,18 @@ var kv = class {
 	async fetchAuthorizations() {
 		return (await $(() => this.services.backend.kms.resource(Wg(this.space)))).authorizations;
 	}
-	async repair({ epoch: e, members: t }, n) {
-		let r = new Map(t.map((e) => [e.account, e.role])), i = new Set(n.map((e) => e.account)), a = [...r.keys()].filter((e) => !i.has(e)), o = n.filter(({ account: e, role: t }) => !r.has(e) || t === "moderator" && r.get(e) !== t);
-		a.length + o.length !== 0 && await this.services.transport.attempt("PATCH", this.path, a.length > 0 ? {
+	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
+		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
+		s.length + c.length !== 0 && await this.services.transport.attempt("PATCH", this.path, s.length > 0 ? {
 			epoch: e,
-			remove: a
+			remove: s
 		} : {
 			epoch: e,
-			add: o
+			add: c
 		}).catch(() => void 0);
 	}
 	async authorize(e, t) {
-		this.checkGroup();
+		this.checkGroup(), this.checkHost();
 		let n = new Set((await this.fetchAuthorizations()).map((e) => Ov(e, this.space)));
 		await $(() => this.services.backend.kms.authorize(Wg(this.space), t, e));
 		try {
@@ -11323,7 +11346,7 @@ var kv = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Ug(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
 }, jv = class {
@@ -11383,6 +11406,7 @@ var kv = class {
 	writer;
 	path;
 	peer;
+	domain;
 	timelines = /* @__PURE__ */ new Map();
 	state;
 	title = {
@@ -11390,18 +11414,20 @@ var kv = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new kv(e, t), this.members = new Av(e, t, this.writer), this.files = new Ev(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new kv(e, t, () => this.members.list()), this.members = new Av(e, t, this.writer), this.files = new Ev(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Ug(this.services.backend.account) ? "" : this.domain;
 		return {
+			host: f,
+			unreachable: this.state.unreachable === !0,
 			title: t ?? "",
 			titleUnreadable: t === null,
 			peer: e,
 			moderated: n,
 			moderator: r === "moderator" && !e,
 			members: a,
-			external: i || this.members.hasExternal,
+			external: i || f !== "" || this.members.hasExternal,
 			sequence: o,
 			expired: s,
 			read: c,
@@ -11491,6 +11517,10 @@ var kv = class {
 	}
 	async update(e) {
 		let t = this.state;
+		if (e.unreachable) return this.state = {
+			...t,
+			unreachable: !0
+		}, this.services.changed();
 		if (e.epoch < t.epoch) return;
 		this.state = {
 			...e,
@@ -11715,10 +11745,13 @@ var kv = class {
 		}
 		for (let { id: n } of t) e.delete(n);
 		for (let t of e) this.drop(t);
-		await Promise.all(t.map((e) => this.guard(e.id, this.refreshSpace(this.follow(e), e))));
+		t.some((e) => e.unreachable) && this.resyncLater(), await Promise.all(t.map((e) => {
+			let t = this.follow(e), n = this.guard(e.id, this.refreshSpace(t, e));
+			return t.space.info.host ? void 0 : n;
+		}));
 	}
 	async refreshSpace(e, t) {
-		await e.refresh(t), e.space.members.current && await e.space.members.list();
+		await e.refresh(t), e.space.members.current && !t?.unreachable && await e.space.members.list();
 	}
 	resync() {
 		clearTimeout(this.resyncTimer), this.resyncTimer = void 0, this.scheduleChange(), Promise.all([this.listSpaces(), this.outbox.flush()]).then(() => {

@@ -10,7 +10,8 @@ import type { Known } from './trust';
 
 export interface User { readonly id: string; readonly name: string; readonly email: string; readonly roles: readonly string[] }
 
-export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string }
+/** `domain` and `organization` are set for an account of a federated installation. */
+export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string }
 
 /** What sign-up, sign-in and refresh answer. */
 export interface Grant {

@@ -246,12 +246,17 @@ export class MessagingClient {
     }
     for (const { id } of states) absent.delete(id);
     for (const id of absent) this.drop(id);
-    await Promise.all(states.map((state) => this.guard(state.id, this.refreshSpace(this.follow(state), state))));
+    if (states.some((state) => state.unreachable)) this.resyncLater();
+    await Promise.all(states.map((state) => {
+      const follower = this.follow(state);
+      const refreshed = this.guard(state.id, this.refreshSpace(follower, state));
+      return follower.space.info.host ? undefined : refreshed; // another installation must not delay the own spaces
+    }));
   }
 
   private async refreshSpace(follower: Follower, state?: wire.Space): Promise<void> {
     await follower.refresh(state);
-    if (follower.space.members.current) await follower.space.members.list();
+    if (follower.space.members.current && !state?.unreachable) await follower.space.members.list();
   }
 
   private resync(): void {

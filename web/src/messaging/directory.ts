@@ -18,9 +18,11 @@ export interface Person {
   readonly name: string;
   /** The email address. */
   readonly email: string;
+  /** The name that a federated organization gives itself; absent for the own. Only the account's domain is verified. */
+  readonly organization?: string;
 }
 
-/** Finds the accounts of the own organization. */
+/** Finds the accounts of the own organization and of federated ones. */
 export class Directory {
   private readonly services: Services;
   private readonly suffix: string;
@@ -34,14 +36,14 @@ export class Directory {
     this.suffix = `@${domainOf(services.backend.account)}`;
   }
 
-  /** Returns up to 20 active accounts whose name or address contains the text. */
+  /** Returns up to 20 active accounts whose name or address contains the text. A whole address also finds a federated account. */
   async find(text: string): Promise<Person[]> {
     return this.remember(await retry(() => this.services.backend.agent.findPeople(text)));
   }
 
-  /** Returns the entries of accounts, omitting deleted ones and those of other organizations. */
+  /** Returns the entries of accounts, omitting deleted ones and those of organizations that are not federated. */
   async lookUp(...accounts: string[]): Promise<Person[]> {
-    const ids = accounts.filter((a) => a.endsWith(this.suffix) && a.length <= maxAccountLength).map((a) => a.slice(0, -this.suffix.length));
+    const ids = accounts.filter((a) => a.length <= maxAccountLength).map((a) => (a.endsWith(this.suffix) ? a.slice(0, -this.suffix.length) : a));
     const people: Person[] = [];
     for (let i = 0; i < ids.length; i += maxLookup) {
       people.push(...this.remember(await retry(() => this.services.backend.agent.lookUpPeople(ids.slice(i, i + maxLookup)))));
@@ -63,14 +65,18 @@ export class Directory {
   private lookUpBatch(): void {
     const { batch } = this;
     this.batch = [];
-    this.lookUp(...batch).catch(() => setTimeout(() => {
-      for (const account of batch) this.requested.delete(account);
-      this.services.changed();
-    }, failedLookupMs));
+    for (const domain of new Set(batch.map(domainOf))) { // separately, so that an unreachable organization hides no other names
+      const accounts = batch.filter((account) => domainOf(account) === domain);
+      this.lookUp(...accounts).catch(() => setTimeout(() => {
+        for (const account of accounts) this.requested.delete(account);
+        this.services.changed();
+      }, failedLookupMs));
+    }
   }
 
   private remember(entries: readonly DirectoryEntry[]): Person[] {
-    const people = entries.map(({ id, name, email }) => ({ account: id + this.suffix, name, email }));
+    const people = entries.map(({ id, name, email, domain, organization }): Person =>
+      (domain ? { account: `${id}@${domain}`, name, email, organization: organization ?? domain } : { account: id + this.suffix, name, email }));
     for (const person of people) this.cache.set(person.account, person);
     return people;
   }

@@ -35,7 +35,7 @@ export class Follower {
         this.space.rewind(state);
       }
       await this.space.update(state);
-      if (state.version > this.position.version) await this.catchUp();
+      if (state.version > this.position.version && !state.unreachable) await this.catchUp();
     });
   }
 

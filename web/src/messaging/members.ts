@@ -53,13 +53,14 @@ export class Members {
     const request = ++this.requests;
     // Reading the appliance's list first ensures that the KMS's is at least as new.
     const routed = await this.services.transport.call<wire.Members>('GET', this.path);
+    const removed = await this.completeDepartures(routed.departed ?? []);
     const authorizations = (await this.fetchAuthorizations()).toSorted((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
     const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
     for (const { account, read = 0 } of routed.members) this.noteRead(account, read);
     const listed = members.map(({ account, role }) => ({ account, moderator: role === 'moderator' }));
     if (request === this.requests || !this.listed) this.listed = listed;
     this.services.changed();
-    await this.repair(routed, members);
+    if (!this.isGuest) await this.repair(routed, members, removed);
     return listed.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 }));
   }
 
@@ -75,20 +76,41 @@ export class Members {
 
   /**
    * Removes a member, who can then fetch no key of the space. Removing the own account leaves the
-   * space; if that is its last moderator, the longest-standing member succeeds it.
+   * space; if that is its last moderator, the longest-standing member succeeds it. An account of
+   * another organization can only leave, and the next member who lists or writes removes it at the KMS.
    */
   async remove(account: string): Promise<void> {
     this.checkGroup();
     const leaving = account === this.services.backend.account;
     const tolerate = (code: string) => (e: unknown): void => { if (!leaving || !hasCode(e, code)) throw e; }; // an earlier attempt succeeded
-    if (leaving) await this.appointSuccessor().catch(tolerate('forbidden'));
-    await this.deauthorize(account).catch(tolerate('forbidden'));
+    if (!leaving) this.checkHost();
+    if (!this.isGuest) {
+      if (leaving) await this.appointSuccessor().catch(tolerate('forbidden'));
+      await this.deauthorize(account).catch(tolerate('forbidden'));
+    }
     await this.change({ remove: [account] }).catch(tolerate('not_found'));
   }
 
   /** @internal */
   noteRead(account: string, sequence: number): void {
     this.positions.set(account, Math.max(sequence, this.positions.get(account) ?? 0));
+  }
+
+  private get isGuest(): boolean {
+    return this.space.domain !== domainOf(this.services.backend.account);
+  }
+
+  private checkHost(): void {
+    if (this.isGuest) throw new Failure('forbidden', `only accounts of ${this.space.domain} can change the members of this space`);
+  }
+
+  // Returns the accounts that it removed at the KMS. A refusal leaves the work to a moderator.
+  private async completeDepartures(departed: readonly string[]): Promise<string[]> {
+    const removed: string[] = [];
+    for (const account of this.isGuest ? [] : departed) {
+      if (domainOf(account) !== this.space.domain) await this.deauthorize(account).then(() => removed.push(account), () => undefined);
+    }
+    return removed;
   }
 
   private checkGroup(): void {
@@ -100,11 +122,11 @@ export class Members {
   }
 
   // Refusals are ignored: another member may have the right, or have made a newer change.
-  private async repair({ epoch, members: routed }: wire.Members, members: wire.Member[]): Promise<void> {
+  private async repair({ epoch, members: routed, departed = [] }: wire.Members, members: wire.Member[], removed: string[]): Promise<void> {
     const roles = new Map(routed.map((m) => [m.account, m.role]));
     const accounts = new Set(members.map((m) => m.account));
-    const remove = [...roles.keys()].filter((account) => !accounts.has(account));
-    const add = members.filter(({ account, role }) => !roles.has(account) || (role === 'moderator' && roles.get(account) !== role));
+    const remove = [...roles.keys()].filter((account) => !accounts.has(account)).concat(removed);
+    const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !departed.includes(account)));
     if (remove.length + add.length === 0) return;
     // Removals go alone, so that a refused addition cannot block them.
     await this.services.transport.attempt('PATCH', this.path, remove.length > 0 ? { epoch, remove } : { epoch, add }).catch(() => undefined);
@@ -112,6 +134,7 @@ export class Members {
 
   private async authorize(role: wire.Role, accounts: string[]): Promise<void> {
     this.checkGroup();
+    this.checkHost();
     const before = new Set((await this.fetchAuthorizations()).map((a) => accountOf(a, this.space)));
     await retry(() => this.services.backend.kms.authorize(resourceOf(this.space), accounts, role));
     try {
@@ -139,7 +162,7 @@ export class Members {
   // Keeps the KMS and the appliance from choosing different moderators.
   private async appointSuccessor(): Promise<void> {
     const members = await this.list();
-    const others = members.filter((m) => m.account !== this.services.backend.account);
+    const others = members.filter((m) => m.account !== this.services.backend.account && domainOf(m.account) === this.space.domain); // a foreign moderator cannot manage the members
     if (others[0] && members.some((m) => m.moderator) && !others.some((m) => m.moderator)) await this.promote(others[0].account);
   }
 }

@@ -10,7 +10,7 @@ import type { Services } from './services';
 import { Timeline } from './timeline';
 import type { Page } from './timeline';
 import { retry } from './transport';
-import { resourceOf } from './wire';
+import { domainOf, resourceOf } from './wire';
 import type * as wire from './wire';
 import { Writer } from './writer';
 
@@ -28,6 +28,10 @@ export interface SpaceInfo {
   readonly moderator: boolean;
   /** Whether a member belongs to another organization. */
   readonly external: boolean;
+  /** The domain of the other organization that hosts the space and holds its keys; empty for the own. */
+  readonly host: string;
+  /** Whether that organization's installation does not respond. */
+  readonly unreachable: boolean;
   /** The number of members. */
   readonly members: number;
   /** The sequence number of the last message. */
@@ -72,6 +76,7 @@ export class Space {
   private readonly writer: Writer;
   private readonly path: string;
   private readonly peer: string;
+  private readonly domain: string;
   private readonly timelines = new Map<number, Timeline>();
   private state: wire.Space;
   /** `data` is the ciphertext that `text` came from; a null text is unreadable. */
@@ -83,9 +88,10 @@ export class Space {
     this.state = state;
     this.id = state.id;
     this.peer = state.peer ?? '';
+    this.domain = state.domain;
     this.resource = resourceOf(state);
     this.path = `/spaces/${state.id}`;
-    this.writer = new Writer(services, state);
+    this.writer = new Writer(services, state, () => this.members.list());
     this.members = new Members(services, state, this.writer);
     this.files = new Files(services, state, this.writer);
   }
@@ -93,9 +99,11 @@ export class Space {
   /** The current state. */
   get info(): SpaceInfo {
     const { peer, title: { text }, state: { moderated, role, external, members, sequence, expired, read, mentioned, notify, updated } } = this;
+    const host = this.domain === domainOf(this.services.backend.account) ? '' : this.domain;
     return {
-      title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, members,
-      external: external || this.members.hasExternal, sequence, expired, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
+      host, unreachable: this.state.unreachable === true, title: text ?? '', titleUnreadable: text === null, peer, moderated, moderator: role === 'moderator' && !peer, members,
+      external: external || host !== '' || this.members.hasExternal,
+      sequence, expired, read, unread: Math.max(0, sequence - read), mentioned: mentioned > read, notify, updated: new Date(updated),
     };
   }
 
@@ -171,6 +179,10 @@ export class Space {
   /** @internal Adopts a state from the appliance, and fails if the KMS cannot be asked for the title's key. */
   async update(state: wire.Space): Promise<void> {
     const before = this.state;
+    if (state.unreachable) { // a stored state, which may be older than this one
+      this.state = { ...before, unreachable: true };
+      return this.services.changed();
+    }
     if (state.epoch < before.epoch) return; // overtaken by a later response
     this.state = {
       ...state, sequence: Math.max(state.sequence, before.sequence), read: Math.max(state.read, before.read), mentioned: Math.max(state.mentioned, before.mentioned),

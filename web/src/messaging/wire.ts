@@ -24,6 +24,7 @@ export interface Space {
   title?: { sender: string; content: Sealed };
   members: number;
   external: boolean;
+  unreachable?: boolean;
   epoch: number;
   sequence: number;
   version: number;
@@ -39,7 +40,7 @@ export interface Space {
 
 export interface Spaces { spaces: Space[]; more: boolean }
 export interface Member { account: string; role: Role; read?: number }
-export interface Members { epoch: number; members: Member[] }
+export interface Members { epoch: number; members: Member[]; departed?: string[] }
 export interface MemberChange { add?: Member[]; remove?: string[]; epoch?: number }
 export interface NewSpace { id: string; kind: Space['kind']; moderated?: boolean; title?: Sealed; members: Member[] }
 

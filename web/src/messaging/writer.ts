@@ -24,9 +24,11 @@ export function accountOf({ authId }: Authorization, space: wire.Space): string 
 export class Writer {
   private readonly services: Services;
   private readonly space: wire.Space;
+  private readonly repairMembers: () => Promise<unknown>;
   private current: SendingKey | null = null;
 
-  constructor(services: Services, space: wire.Space) {
+  constructor(services: Services, space: wire.Space, repairMembers: () => Promise<unknown>) {
+    this.repairMembers = repairMembers;
     this.services = services;
     this.space = space;
   }
@@ -61,8 +63,14 @@ export class Writer {
     if (space.peer && ![space.peer, backend.account].map(domainOf).includes(space.domain)) {
       throw new Failure('foreign_member', 'the KMS of a third organization holds the keys of this direct space');
     }
-    const { epoch } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
-    const { authorizations, currentKeyUri = '' } = await backend.kms.resource(resourceOf(space));
+    const { epoch, members } = await transport.attempt<wire.Space>('GET', `/spaces/${space.id}`);
+    let resource = await backend.kms.resource(resourceOf(space));
+    const hostedHere = space.domain === domainOf(backend.account);
+    if (!space.peer && hostedHere && resource.authorizations.length > members) {
+      await this.repairMembers(); // a foreign member may have left; this removes it at the KMS, which rotates the key
+      resource = await backend.kms.resource(resourceOf(space));
+    }
+    const { authorizations, currentKeyUri = '' } = resource;
     if (space.peer && authorizations.some((a) => ![space.peer, backend.account].includes(accountOf(a, space)))) {
       throw new Failure('foreign_member', 'a third account has access to this direct space');
     }

@@ -73,7 +73,8 @@ export class Conversation implements Part {
   private readonly main: ReturnType<typeof pane>;
   private readonly readState: ReadState;
   private readonly detailsButton = iconButton('people', m('details'), 'details', () => this.toggleDetails());
-  private readonly external = h('p', { class: 'msg-banner' }, icon('globe'), m('externalNotice'));
+  private readonly externalText = h('span');
+  private readonly external = h('p', { class: 'msg-banner' }, icon('globe'), this.externalText);
   private readonly newReplies = h('button', { class: 'msg-banner replies', type: 'button', data: { action: 'unread-threads' } });
   private readonly announcer = h('p', { class: 'said', live: 'polite' });
   private readonly stopAnnouncing: () => void;
@@ -122,7 +123,9 @@ export class Conversation implements Part {
     const { readState, space } = this;
     readState.threads.delete(this.thread);
     this.header.update();
-    this.external.hidden = !space.info.external;
+    const { external, host, unreachable } = space.info;
+    this.external.hidden = !external;
+    setText(this.externalText, host ? m(unreachable ? 'hostUnreachable' : 'hostedNotice', { domain: host }) : m('externalNotice'));
     this.newReplies.hidden = readState.threads.size === 0;
     setText(this.newReplies, m('unreadThreads', { count: readState.threads.size }));
     setAttribute(this.detailsButton, 'aria-expanded', String(this.panel?.shows === 'details'));

@@ -12,10 +12,11 @@ import type { Notify, Presence } from '../wire';
 import { PartCache, iconButton, onChange, perform, textButton } from './context';
 import type { Context, Part } from './context';
 import { confirmAction, maxTitleLength, openAddMembersDialog, visitDirect } from './dialogs';
-import { badgeAvatar, externalTag, isExternal, nameOf } from './names';
+import { badgeAvatar, describeAffiliation, externalTag, isExternal, nameOf } from './names';
 import { canAskForNotifications } from './notifications';
 
 const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
+const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;
 
 export function details(context: Context, space: Space): Part {
   const { app, client } = context;
@@ -42,7 +43,8 @@ export function details(context: Context, space: Space): Part {
     element: h('div', { class: 'msg-details' }, rename, h('div', { class: 'stack tight' }, notify, allow),
       h('section', {}, h('header', {}, h('h3', {}, m('members')), add), members), leave),
     update() {
-      rename.hidden = add.hidden = !canManage(space);
+      rename.hidden = !canManage(space);
+      add.hidden = !canManageMembers(space);
       allow.hidden = !canAskForNotifications();
       drawTitle(space.info.title);
       drawNotify(space.info.notify);
@@ -61,16 +63,16 @@ function memberRow(context: Context, space: Space, account: string, moderator: b
   more.hidden = own || space.info.peer !== '';
   const listActions = (): Entry[] => {
     const entries: Entry[] = [{ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void perform(context, visitDirect(context, account)) }];
-    if (space.info.moderator && !moderator) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
+    if (space.info.moderator && !space.info.host && !moderator) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
     const remove = (): void => confirmAction(m('removeTitle', { name: nameOf(client, account) }), m('removeText'), m('remove'), () => space.members.remove(account));
-    if (canManage(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: remove });
+    if (canManageMembers(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: remove });
     return entries;
   };
   const draw = onChange((name: Text, presence: Presence | undefined) => {
     more.ariaLabel = more.title = m('memberActions', { name });
     const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), isExternal(client, account) && externalTag()];
     who.replaceChildren(badgeAvatar(name, false, presence),
-      h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), h('span', { class: 'help' }, raw(client.directory.get(account)?.email ?? ''))));
+      h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), ...describeAffiliation(client.directory.get(account))));
   });
   return {
     element: h('li', { data: { account } }, who, more, menuFor(more, m('more'), listActions)),

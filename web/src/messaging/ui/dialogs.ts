@@ -13,6 +13,7 @@ import type { Person } from '../directory';
 import type { Space } from '../space';
 import { isComposing, pathOfSpace, textButton } from './context';
 import type { Context } from './context';
+import { externalTag, isExternal } from './names';
 import { searchPeople } from './peoplesearch';
 import { Suggestions } from './suggestions';
 
@@ -79,7 +80,7 @@ function peopleField(context: Context, excluded: readonly string[]): { element: 
   const chosen = new Set<string>();
   const chips = h('div', { class: 'row' });
   const { element, input } = personField(context, ({ account }) => !chosen.has(account) && !excluded.includes(account), ({ account, name }) => {
-    const chip = h('button', { class: 'msg-chip', type: 'button', label: m('deselect', { name }) }, raw(name), icon('close'));
+    const chip = h('button', { class: 'msg-chip', type: 'button', label: m('deselect', { name }) }, raw(name), isExternal(context.client, account) && externalTag(), icon('close'));
     chip.addEventListener('click', () => {
       chosen.delete(account);
       chip.remove();

@@ -32,7 +32,7 @@ export interface RowHost {
 function renderHead(client: MessagingClient, sender: string, created: Date | null): HTMLElement {
   const name = nameOf(client, sender);
   const time = created && h('time', { title: raw(created.toLocaleString(language(), { dateStyle: 'full', timeStyle: 'short' })) }, clock(created));
-  return h('div', { class: 'msg-head' }, avatar(name), h('strong', { title: raw(client.directory.get(sender)?.email ?? '') }, name), isExternal(client, sender) && externalTag(), time);
+  return h('div', { class: 'msg-head' }, avatar(name), h('strong', { title: raw(client.directory.get(sender)?.email ?? '') }, name), isExternal(client, sender) && externalTag(sender), time);
 }
 
 export function noticeRow({ client }: Context, { kind, sender, accounts }: Message): Part {

@@ -6,6 +6,7 @@ import { m } from '../../text/messaging';
 import { h } from '../../ui/dom';
 import { avatar } from '../../ui/parts';
 import type { MessagingClient } from '../client';
+import type { Person } from '../directory';
 import type { Space } from '../space';
 import { domainOf } from '../wire';
 import type { Presence } from '../wire';
@@ -26,8 +27,8 @@ export function listNames(client: MessagingClient, accounts: readonly string[]):
 }
 
 export function titleOf(client: MessagingClient, space: Space): Text {
-  const { peer, title, titleUnreadable } = space.info;
-  return peer ? nameOf(client, peer) : titleUnreadable ? m('titleUnreadable') : title.trim() ? raw(title) : m('untitled');
+  const { peer, title, titleUnreadable, host } = space.info;
+  return peer ? nameOf(client, peer) : titleUnreadable ? m('titleUnreadable') : title.trim() ? raw(title) : host ? m('hostedSpace', { domain: host }) : m('untitled');
 }
 
 export function describePresence(presence: Presence): Text {
@@ -40,7 +41,19 @@ export function badgeAvatar(name: string, group: boolean, presence?: Presence): 
   return h('span', { class: `msg-avatar${group ? ' group' : ''}` }, avatar(name), dot);
 }
 
-export const externalTag = (): HTMLElement => h('span', { class: 'msg-tag external' }, m('external'));
+/** For an account, the tag also names the domain: another organization chooses its users' names freely. */
+export const externalTag = (account?: string): HTMLElement =>
+  h('span', { class: 'msg-tag external' }, account ? m('externalOf', { domain: domainOf(account) }) : m('external'));
+
+/** The lines below a name: the address and, for a federated account, the organization. */
+export function describeAffiliation(person: Person | null | undefined): HTMLElement[] {
+  const lines = [person?.email ?? ''];
+  if (person?.organization) {
+    const domain = domainOf(person.account);
+    lines.push(person.organization === domain ? domain : `${domain} · ${person.organization}`);
+  }
+  return lines.map((line) => h('span', { class: 'help' }, raw(line)));
+}
 
 /** Matches regardless of case and of character width. */
 export function matchesQuery(text: string, query: string): boolean {

@@ -5,6 +5,7 @@ import type { Text } from '../../i18n';
 import { h } from '../../ui/dom';
 import { avatar } from '../../ui/parts';
 import type { Person } from '../directory';
+import { describeAffiliation, externalTag } from './names';
 
 let lists = 0;
 
@@ -66,6 +67,7 @@ export class Suggestions {
   }
 }
 
-export function describePerson({ name, email }: Person): HTMLElement[] {
-  return [avatar(name), h('span', { class: 'msg-lines' }, h('span', {}, raw(name)), h('span', { class: 'help' }, raw(email)))];
+export function describePerson(person: Person): HTMLElement[] {
+  const name = h('span', { class: 'msg-tagged' }, h('span', {}, raw(person.name)), person.organization !== undefined && externalTag());
+  return [avatar(person.name), h('span', { class: 'msg-lines' }, name, ...describeAffiliation(person))];
 }
