@@ -81,7 +81,6 @@ func TestCallMovesToAnotherGateway(t *testing.T) {
 		{"killed", siptest.PhoneConfig{}, syscall.SIGKILL},
 		{"killed with TCP", siptest.PhoneConfig{Transport: "tcp", Codec: "PCMA"}, syscall.SIGKILL},
 		{"killed with SDES", siptest.PhoneConfig{Transport: "tls", Encryption: "srtp-mand", Certificate: a.Certificate}, syscall.SIGKILL},
-		{"killed with DTLS", siptest.PhoneConfig{Encryption: "dtls_srtp"}, syscall.SIGKILL},
 		{"terminated", siptest.PhoneConfig{Codec: "G722"}, syscall.SIGTERM},
 		{"paused", siptest.PhoneConfig{}, syscall.SIGSTOP},
 	} {
@@ -201,6 +200,17 @@ func TestRestartedGatewayResumesCalls(t *testing.T) {
 		if c := checkOnlyCDR(t, a, m.Room, "gateway lost", 0); c.EndedAt.After(killedAt) || c.BillSeconds == 0 {
 			t.Errorf("the gateway was killed at %v: %+v", killedAt, c)
 		}
+	})
+	// baresip does not repeat its DTLS handshake within a call.
+	run("re-INVITE fails", func(t *testing.T, gateway *siptest.Gateway, m siptest.Meeting, host *siptest.Host) {
+		phone := siptest.StartPhone(t, siptest.PhoneConfig{Echo: true, Encryption: "dtls_srtp"})
+		phone.Call(t, m.URI)
+		awaitEcho(t, host, wire.Participant{})
+		awaitCheckpoint()
+		gateway.Kill()
+		gateway.Start(t)
+		phone.AwaitEvent(t, "CALL_CLOSED")
+		checkOnlyCDR(t, a, m.Room, "gateway lost", 0)
 	})
 	run("removed meanwhile", func(t *testing.T, gateway *siptest.Gateway, m siptest.Meeting, host *siptest.Host) {
 		phone := siptest.StartPhone(t, siptest.PhoneConfig{Echo: true})

@@ -79,12 +79,20 @@ type Config struct {
 	Resume *State
 }
 
-// State is the part of a leg that another gateway needs to take its call over. It holds no keys and
-// can be encoded as JSON.
+// State is the part of a leg that another gateway needs to take its call over. It can be encoded as
+// JSON, and must be kept secret because it holds the SDES key.
 type State struct {
-	// SDP is the leg's last session description without its key material.
+	// SDP is the leg's last session description.
 	SDP        string `json:"sdp"`
 	SampleRate int    `json:"sampleRate"`
+	// Rollover continues the peer's SRTP stream, if the peer keeps its key.
+	Rollover Rollover `json:"rollover,omitzero"`
+}
+
+// Rollover is the rollover counter of an SRTP stream (RFC 3711 §3.3.1).
+type Rollover struct {
+	SSRC    uint32 `json:"ssrc"`
+	Counter uint32 `json:"counter"`
 }
 
 // Processor consumes the caller's audio and produces the audio that the caller hears.

@@ -192,7 +192,11 @@ func (l *Leg) Events() <-chan Event { return l.events }
 func (l *Leg) State() State {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return State{SDP: l.negotiator.exportSession(), SampleRate: l.sampleRate}
+	s := State{SDP: l.negotiator.exportSession(), SampleRate: l.sampleRate}
+	if l.rtp.srtp != nil {
+		s.Rollover = l.rtp.srtp.exportRollover()
+	}
+	return s
 }
 
 // Close stops the media and releases the ports. When it returns, the processor is no longer called.
@@ -256,6 +260,9 @@ func (l *Leg) applyKeys(a, previous *agreement) error {
 		session, err := newSRTPSession(a.localKey, a.remoteKey, l.rtp.srtp)
 		if err != nil {
 			return err
+		}
+		if previous == nil && l.cfg.Resume != nil {
+			session.inherited = &l.cfg.Resume.Rollover
 		}
 		l.rtp.dropKeys()
 		l.rtcp.dropKeys()

@@ -167,9 +167,6 @@ func TestResumeOnAnotherLeg(t *testing.T) {
 		_, answer := r.negotiate(phone, first, "m=audio", "m=video 9 RTP/AVP 99\r\nm=audio", "RTP/AVP 0 8", "RTP/AVP")
 		r.expectAudio(phone, first)
 		encoded, _ := json.Marshal(first.State())
-		if _, key, found := strings.Cut(answer, "inline:"); found && strings.Contains(string(encoded), key[:20]) {
-			t.Error("the state holds a key")
-		}
 		first.Close()
 		if err := json.Unmarshal(encoded, &cfg.Resume); err != nil {
 			t.Fatal(err)
@@ -177,8 +174,11 @@ func TestResumeOnAnotherLeg(t *testing.T) {
 		second := r.newEndpoint(700, cfg)
 		offer, _ := r.negotiate(second, phone)
 		old, now := mustParse(t, answer), mustParse(t, offer)
-		if now.sessionID != old.sessionID || now.version != old.version+1 || len(now.sections) != 2 || strings.Contains(offer, "inline:AAAAAAAA") {
+		if now.sessionID != old.sessionID || now.version != old.version+1 || len(now.sections) != 2 {
 			t.Errorf("the offer does not continue the session:\n%s\n%s", answer, offer)
+		}
+		if _, key, found := strings.Cut(answer, "inline:"); found && !strings.Contains(offer, key[:20]) {
+			t.Error("the offer changes the SDES key")
 		}
 		r.expectAudio(phone, second)
 		if second.SampleRate() != first.SampleRate() || second.Stats().Codec != first.Stats().Codec {

@@ -295,6 +295,8 @@ func (n *negotiator) selectDTLS(a *agreement, s *section, isAnswer bool) bool {
 		p.isClient = true
 	case setup == "actpass" && !isAnswer:
 		p.isClient = n.current != nil && n.current.dtls == dtlsParameters{p.fingerprints, p.tlsID, true}
+	case setup == "actpass" && n.current != nil && n.current.dtls.fingerprints == p.fingerprints:
+		p.isClient = n.current.dtls.isClient // an answer that repeats the attribute of the peer's own first offer
 	case setup != "active" && setup != "":
 		return false
 	}

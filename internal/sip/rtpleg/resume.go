@@ -6,8 +6,7 @@ import (
 	"slices"
 )
 
-// exportSession returns State.SDP: the local description with the crypto suite in use and a key of
-// zeros.
+// exportSession returns State.SDP: the local description with the codec and the SDES key in use.
 func (n *negotiator) exportSession() string {
 	if n.current == nil {
 		return ""
@@ -18,14 +17,16 @@ func (n *negotiator) exportSession() string {
 		d.formats[0], d.formats[i] = d.formats[i], d.formats[0]
 	}
 	d.cryptos = nil
-	if suite := n.current.localKey.suite; n.current.usesSDES() {
-		zeros := make([]byte, suite.keyBytes+suite.saltBytes)
-		d.cryptos = []cryptoAttribute{{n.current.cryptoTag, masterKey{suite: suite, material: string(zeros)}}}
+	if n.current.usesSDES() {
+		d.cryptos = []cryptoAttribute{{n.current.cryptoTag, n.current.localKey}}
 	}
 	return n.formatOrigin() + d.formatBody(n.addr, n.fingerprint)
 }
 
-// resumeSession prepares an offer that continues an exported session with new keys.
+// resumeSession prepares an offer that continues an exported session.
+//
+// It keeps the SDES key, although RFC 4568 §7.1.4 asks for a new one with a new address, because some
+// peers ignore a change of key. The leg's new SSRC gives it a keystream and a rollover counter of its own.
 func (n *negotiator) resumeSession(exported string) error {
 	previous, err := parseDescription([]byte(exported))
 	if err != nil {
@@ -48,7 +49,7 @@ func (n *negotiator) resumeSession(exported string) error {
 		if !n.cfg.SecureSignaling {
 			return errors.New("SDES keys are sent only over TLS")
 		}
-		d.cryptos = []cryptoAttribute{{c.tag, generateMasterKey(c.key.suite)}}
+		d.cryptos = []cryptoAttribute{c}
 	}
 	if d.setup != "" {
 		d.tlsID = rand.Text()

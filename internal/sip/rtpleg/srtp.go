@@ -24,6 +24,11 @@ type srtpSession struct {
 	outbound, inbound   *srtp.Context
 	ssrcs               []uint32
 	header              rtp.Header // scratch
+
+	lastSSRC uint32 // of an authentic RTP packet
+	// inherited is the peer's stream at another leg, until an RTP packet has been authenticated.
+	inherited *Rollover
+	guesses   int
 }
 
 // newSRTPSession keeps the inbound state of previous, which may be nil, if the remote key is the
@@ -35,7 +40,7 @@ func newSRTPSession(local, remote masterKey, previous *srtpSession) (*srtpSessio
 		return nil, err
 	}
 	if previous != nil && previous.remoteKey == remote {
-		s.inbound, s.ssrcs = previous.inbound, previous.ssrcs
+		s.inbound, s.ssrcs, s.lastSSRC, s.inherited = previous.inbound, previous.ssrcs, previous.lastSSRC, previous.inherited
 		return s, nil
 	}
 	if s.inbound, err = newSRTPContext(remote); err != nil {
@@ -60,6 +65,24 @@ func (s *srtpSession) protect(packet []byte, isRTCP bool) ([]byte, error) {
 	return s.outbound.EncryptRTP(packet, packet, &s.header)
 }
 
+// guessRollover tries another counter for each packet of an inherited stream: it may be unchanged,
+// have advanced since it was saved, or have restarted with a new key.
+func (s *srtpSession) guessRollover(ssrc uint32) {
+	if r := s.inherited; r != nil && r.SSRC == ssrc {
+		candidates := [...]uint32{r.Counter, 0, r.Counter + 1}
+		s.inbound.SetROC(ssrc, candidates[s.guesses%len(candidates)])
+		s.guesses++
+	}
+}
+
+func (s *srtpSession) exportRollover() Rollover {
+	if s.inherited != nil {
+		return *s.inherited
+	}
+	counter, _ := s.inbound.ROC(s.lastSSRC) // 0 before the first packet
+	return Rollover{s.lastSSRC, counter}
+}
+
 // unprotect takes a packet of at least 12 bytes.
 func (s *srtpSession) unprotect(packet []byte, isRTCP bool) (plain []byte, err error) {
 	ssrc := binary.BigEndian.Uint32(packet[8:])
@@ -73,7 +96,10 @@ func (s *srtpSession) unprotect(packet []byte, isRTCP bool) (plain []byte, err e
 	case isRTCP:
 		plain, err = s.inbound.DecryptRTCP(packet, packet, nil)
 	default:
-		plain, err = s.inbound.DecryptRTP(packet, packet, &s.header)
+		s.guessRollover(ssrc)
+		if plain, err = s.inbound.DecryptRTP(packet, packet, &s.header); err == nil {
+			s.lastSSRC, s.inherited = ssrc, nil
+		}
 	}
 	if err == nil && !known {
 		s.ssrcs = append(s.ssrcs, ssrc)
