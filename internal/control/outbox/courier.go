@@ -93,14 +93,20 @@ func (c *courier) run(ctx context.Context) {
 // deliverNext makes one attempt, or returns how long there is nothing to do.
 func (c *courier) deliverNext(ctx context.Context) (wait time.Duration, err error) {
 	var e event
+	var dropped int64
 	if err := c.outbox.cfg.Store.Update(ctx, func(tx *store.Tx) (err error) {
-		e, wait, err = c.lease(tx, time.Now())
+		if dropped, err = c.dropIfDisabled(tx); err == nil {
+			e, wait, err = c.lease(tx, time.Now())
+		}
 		return err
-	}); err != nil || wait > 0 {
-		return wait, err
+	}); err != nil {
+		return 0, err
+	}
+	if wait > 0 { // always, if events were dropped
+		c.outbox.givenUp.Add(dropped)
+		return wait, nil
 	}
 	r := c.post(ctx, e)
-	var dropped int64
 	var before state
 	// A request that shutdown has interrupted only gives the lease back.
 	interrupted := r.status == 0 && ctx.Err() != nil
@@ -109,7 +115,7 @@ func (c *courier) deliverNext(ctx context.Context) (wait time.Duration, err erro
 			return err
 		}
 		s := before
-		if s.due = 0; !interrupted {
+		if s.due = store.Micros(time.Now()); !interrupted {
 			if dropped, err = c.settle(tx, &s, e, r, time.Now()); err != nil {
 				return err
 			}
@@ -120,6 +126,14 @@ func (c *courier) deliverNext(ctx context.Context) (wait time.Duration, err erro
 	}
 	c.report(r, before, dropped)
 	return 0, nil
+}
+
+// dropIfDisabled empties the queue of an endpoint that has answered 410, and returns its length.
+func (c *courier) dropIfDisabled(tx *store.Tx) (int64, error) {
+	if s, err := c.readState(tx); err != nil || s.gone != c.hashURL() {
+		return 0, err
+	}
+	return tx.Exec(deleteQueue, c.id())
 }
 
 // lease returns the next event and reserves the endpoint for its request.
@@ -134,15 +148,15 @@ func (c *courier) lease(tx *store.Tx, now time.Time) (e event, wait time.Duratio
 	if err != nil {
 		return e, 0, err
 	}
-	if s.gone == c.hashURL() {
-		_, err := tx.Exec(deleteQueue, c.id())
-		return e, pollInterval, err
-	}
 	if e.attempts == 0 { // its time may be that of another node's clock
 		due = 0
 	}
 	if wait = store.Time(max(due, s.due)).Sub(now); wait > 0 && wait <= maxDelay {
 		return e, wait, nil
+	}
+	// The time in which no process was running does not count against the receiver.
+	if overdue := -wait; s.failures > 0 && overdue > pollInterval {
+		s.failingSince += overdue.Microseconds()
 	}
 	s.due = store.Micros(now.Add(c.timeout() + leaseMargin))
 	return e, 0, c.writeState(tx, s)
@@ -163,7 +177,7 @@ func (c *courier) settle(tx *store.Tx, s *state, e event, r result, now time.Tim
 		*s = state{gone: c.hashURL(), lastError: r.describe()}
 		return tx.Exec(deleteQueue, c.id())
 	}
-	if s.failures++; s.failures == 1 {
+	if s.failures++; s.failures == 1 || s.failingSince > store.Micros(now) { // or the clock was set back
 		s.failingSince = store.Micros(now)
 	}
 	s.lastError = r.describe()
@@ -184,7 +198,6 @@ func (c *courier) settle(tx *store.Tx, s *state, e event, r result, now time.Tim
 	if err == nil {
 		now, err = tx.RetentionTime(now)
 	}
-	// The time in which the appliance was down does not count against the receiver.
 	if limit := store.Micros(now.Add(-retention)); err == nil && s.failingSince < limit {
 		var expired int64
 		expired, err = tx.Exec(deleteExpired, c.id(), limit)

@@ -205,3 +205,31 @@ func FuzzRetryAfter(f *testing.F) {
 		}
 	})
 }
+
+func TestDowntimeDoesNotCountAgainstTheReceiver(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		r.respond(0, "") // the receiver stops before the appliance, and starts after it
+		o := r.open(t, db, Endpoint{}, "a", "b")
+		time.Sleep(time.Minute)
+		o.Close()
+		time.Sleep(3 * time.Hour)
+		r.open(t, db, Endpoint{})
+		time.Sleep(time.Minute)
+		r.respond(http.StatusOK, "")
+		time.Sleep(10 * time.Minute)
+		r.expect(t, "a", "b")
+	})
+}
+
+func TestEventsOfADisabledEndpointAreCounted(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		r.respond(http.StatusGone, "")
+		o := r.open(t, db, Endpoint{Name: "crm"}, "disabling")
+		time.Sleep(time.Minute)
+		send(t, o, "a", "b")
+		time.Sleep(time.Minute)
+		if dropped := o.Stats().GivenUp; dropped != 3 {
+			t.Errorf("%d events counted as dropped, want 3", dropped)
+		}
+	})
+}
