@@ -9,14 +9,16 @@ type Messaging struct {
 
 	MessagingFederation
 	MessagingFiles
+	MessagingBots
 }
 
 func defaultMessaging() Messaging {
-	return Messaging{Enabled: true, WritesPerSecond: 10, MessagingFiles: defaultMessagingFiles()}
+	return Messaging{Enabled: true, WritesPerSecond: 10, MessagingFiles: defaultMessagingFiles(), MessagingBots: MessagingBots{EgressNetworks: []string{}}}
 }
 
 func (m Messaging) validate(wrong func(key, format string, args ...any)) {
 	m.MessagingFiles.validate(wrong)
+	m.MessagingBots.validate(wrong)
 	if m.WritesPerSecond < 1 || m.WritesPerSecond > 100_000 {
 		wrong("messaging.writes_per_second", "%d: want 1 to 100000", m.WritesPerSecond)
 	}
