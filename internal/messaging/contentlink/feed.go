@@ -124,6 +124,9 @@ func registerFeed(router *Router, db spaces.Database, clustered bool) {
 	ListMemberships.Handle(router, View(db, func(tx *store.Tx, account string) ([]string, error) {
 		return store.All(tx, selectMemberships, []any{account}, scanID)
 	}))
+	ListDirectSpaces.Handle(router, View(db, func(tx *store.Tx, account string) ([]string, error) {
+		return store.All(tx, selectDirectSpaces, []any{account}, scanID)
+	}))
 	ReadRange.Handle(router, View(db, func(tx *store.Tx, r Range) ([]wire.Message, error) {
 		return spaces.ReadRange(tx, r.Space, r.After, r.Through, wire.MaxPageSize)
 	}))

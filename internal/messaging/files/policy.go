@@ -76,7 +76,7 @@ func NewRequester(caller api.Caller, r *http.Request) Requester {
 	who := Requester{Caller: caller, Client: ClientApp, Address: source.Addr().Unmap().WithZone("")}
 	namesSystem := func(word string) bool { return strings.Contains(r.UserAgent(), word) }
 	switch {
-	case caller.Claims.Service != "":
+	case caller.Claims.Service != "" || wire.IsBot(caller.Account) || caller.Claims.IsIntegration():
 		who.Client = ClientBot
 	case r.Header.Get("Sec-CH-UA-Mobile") == "?1" || slices.ContainsFunc([]string{"Mobi", "Android", "iPhone", "iPad"}, namesSystem):
 		who.Client = ClientMobile

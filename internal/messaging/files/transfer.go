@@ -186,7 +186,11 @@ func (s *Service) OpenChunk(ctx context.Context, who Requester, c Chunk) (io.Rea
 		if err := s.checkAccess(tx, who, c.Space, Downloads); err != nil || f.state != sent || f.space != c.Space {
 			return err
 		}
-		m, err := spaces.ReadMessage(tx, f.space, f.sequence)
+		space, err := spaces.ReadSpace(tx, who.Account, f.space)
+		if err != nil {
+			return err
+		}
+		m, err := spaces.ReadVisibleMessage(tx, space, who.Account, f.sequence)
 		if err == nil && m.Content == nil { // a legal hold keeps the file
 			return errNoFile()
 		}

@@ -142,7 +142,9 @@ func (c *Config) view(ctx context.Context, actor, id string, f func(*store.Tx, w
 
 // notify queues an event about the space for some accounts.
 func (t *transaction) notify(recipients []string, event wire.Event) {
-	event.Space = t.space.ID
+	if event.Space = t.space.ID; event.Message != nil {
+		recipients = filterRecipients(t.space, recipients, *event.Message)
+	}
 	t.deliveries = append(t.deliveries, delivery{recipients, event})
 }
 

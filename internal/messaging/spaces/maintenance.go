@@ -15,13 +15,13 @@ var (
 	deleteExpired = Domain.Query(`DELETE FROM msg_message WHERE space = ? AND sequence <= ? AND (replies = 0 OR NOT EXISTS (
 		SELECT 1 FROM msg_message r WHERE r.space = msg_message.space AND r.thread = msg_message.sequence AND r.sequence > ?))`)
 	listExpiredRoots = Domain.Query(`SELECT sequence FROM msg_message WHERE space = ? AND sequence > ? AND sequence <= ? ORDER BY sequence`)
-	listInSequence   = Domain.Query(selectMessages + `sequence > ? ORDER BY sequence LIMIT ?`)
+	listInSequence   = newPageQuery(`sequence > ? ORDER BY sequence LIMIT ?`)
 )
 
 // ListAll returns the messages after a sequence number, replies included.
 func (s Messages) ListAll(ctx context.Context, actor, space string, after int64, limit int) (out wire.Messages, err error) {
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) error {
-		found, err := store.All(tx, listInSequence, []any{space, after, limit + 1}, scanMessage)
+		found, err := listInSequence.read(tx, state, actor, after, limit+1)
 		out = newPage(found, limit, state.Version)
 		return err
 	})
@@ -63,7 +63,7 @@ func (e Editor) Delete(m wire.Message, deletedBy string) error {
 		return nil
 	}
 	deleted := m
-	deleted.Content, deleted.Accounts, deleted.Reactions, deleted.DeletedBy = nil, nil, nil, deletedBy
+	deleted.Content, deleted.Accounts, deleted.Reactions, deleted.DeletedBy = nil, keepBots(m.Accounts), nil, deletedBy
 	_, err := e.t.replaceMessage(m, deleted)
 	return err
 }

@@ -17,9 +17,9 @@ const (
 var (
 	getMessage    = Domain.Query(selectMessages + `sequence = ?`)
 	findMessage   = Domain.Query(selectMessages + `id = ?`)
-	listBefore    = Domain.Query(selectMessages + `thread = ? AND sequence < ? ORDER BY sequence DESC LIMIT ?`)
-	listAfter     = Domain.Query(selectMessages + `thread = ? AND sequence > ? ORDER BY sequence LIMIT ?`)
-	listChanges   = Domain.Query(selectMessages + `version > ? ORDER BY version LIMIT ?`)
+	listBefore    = newPageQuery(`thread = ? AND sequence < ? ORDER BY sequence DESC LIMIT ?`)
+	listAfter     = newPageQuery(`thread = ? AND sequence > ? ORDER BY sequence LIMIT ?`)
+	listChanges   = newPageQuery(`version > ? ORDER BY version LIMIT ?`)
 	insertMessage = Domain.Query(`INSERT INTO msg_message (space, ` + messageColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?, ?, ?, ?, '', '')`)
 	updateMessage = Domain.Query(`UPDATE msg_message SET version = ?, replies = ?, revision = ?, key_uri = ?, content = ?, accounts = ?, reactions = ?, deleted_by = ?
 		WHERE space = ? AND sequence = ?`)

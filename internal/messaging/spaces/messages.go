@@ -78,7 +78,7 @@ func (t *transaction) countReply(thread int64) error {
 // modify stores what f makes of a text message, unless f reports that nothing changed.
 func (s Messages) modify(ctx context.Context, actor, space string, sequence int64, f func(*transaction, *wire.Message) (changed bool, err error)) (out wire.Message, err error) {
 	err = s.cfg.update(ctx, actor, space, func(t *transaction) error {
-		previous, err := ReadMessage(t.Tx, space, sequence)
+		previous, err := ReadVisibleMessage(t.Tx, t.space, actor, sequence)
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (s Messages) Delete(ctx context.Context, actor, space string, sequence int6
 		if m.DeletedBy != "" {
 			return false, nil
 		}
-		m.Content, m.Accounts, m.Reactions, m.DeletedBy = nil, nil, nil, actor
+		m.Content, m.Accounts, m.Reactions, m.DeletedBy = nil, keepBots(m.Accounts), nil, actor
 		return true, nil
 	})
 }
@@ -154,8 +154,8 @@ func (s Messages) React(ctx context.Context, actor, space string, sequence int64
 
 // Get returns one message.
 func (s Messages) Get(ctx context.Context, actor, space string, sequence int64) (out wire.Message, err error) {
-	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, _ wire.Space) (err error) {
-		out, err = ReadMessage(tx, space, sequence)
+	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) (err error) {
+		out, err = ReadVisibleMessage(tx, state, actor, sequence)
 		return err
 	})
 	return out, err
@@ -170,7 +170,7 @@ type Range struct {
 	Limit         int
 }
 
-// List returns a page of messages. Its cost does not depend on the length of the history.
+// List returns a page of messages. Except for a bot, its cost does not depend on the length of the history.
 func (s Messages) List(ctx context.Context, actor, space string, r Range) (out wire.Messages, err error) {
 	query, bound := listBefore, r.Before
 	switch {
@@ -182,7 +182,7 @@ func (s Messages) List(ctx context.Context, actor, space string, r Range) (out w
 		bound = math.MaxInt64
 	}
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) error {
-		found, err := store.All(tx, query, []any{space, r.Thread, bound, r.Limit + 1}, scanMessage)
+		found, err := query.read(tx, state, actor, r.Thread, bound, r.Limit+1)
 		out = newPage(found, r.Limit, state.Version)
 		return err
 	})
@@ -196,7 +196,7 @@ func (s Messages) List(ctx context.Context, actor, space string, r Range) (out w
 // last change.
 func (s Messages) Changes(ctx context.Context, actor, space string, after int64, limit int) (out wire.Messages, err error) {
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) (err error) {
-		out, err = ReadChanges(tx, state, after, limit)
+		out, err = readChanges(tx, state, actor, after, limit)
 		return err
 	})
 	return out, err
@@ -204,7 +204,11 @@ func (s Messages) Changes(ctx context.Context, actor, space string, after int64,
 
 // ReadChanges is Changes without the access check.
 func ReadChanges(tx *store.Tx, space wire.Space, after int64, limit int) (wire.Messages, error) {
-	found, err := store.All(tx, listChanges, []any{space.ID, after, limit + 1}, scanMessage)
+	return readChanges(tx, space, "", after, limit)
+}
+
+func readChanges(tx *store.Tx, space wire.Space, account string, after int64, limit int) (wire.Messages, error) {
+	found, err := listChanges.read(tx, space, account, after, limit+1)
 	page := newPage(found, limit, space.Version)
 	if page.More {
 		page.Version = page.Messages[limit-1].Version

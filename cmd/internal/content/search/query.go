@@ -31,6 +31,9 @@ type query struct {
 	sender string
 	before int64 // microseconds
 	limit  int
+	// The delivery filter applies to a bot outside its direct spaces.
+	bot    string
+	direct []string
 
 	hits                []wire.Hit // newest first, at most limit + 1
 	lookups, candidates int
@@ -188,6 +191,9 @@ func (q *query) readRound(ctx context.Context, s *Searcher, round []*segmentScan
 func (q *query) checkCandidate(ctx context.Context, s *Searcher, space string, m wire.Message) error {
 	position, _ := slices.BinarySearchFunc(q.hits, m, func(h wire.Hit, m wire.Message) int { return m.Created.Compare(h.Message.Created) })
 	if position > q.limit || m.Created.UnixMicro() >= q.before || q.sender != "" && m.Sender != q.sender {
+		return nil
+	}
+	if q.bot != "" && !m.Concerns(q.bot) && !slices.Contains(q.direct, space) {
 		return nil
 	}
 	if slices.ContainsFunc(q.hits, func(h wire.Hit) bool { return h.Space == space && h.Message.Sequence == m.Sequence }) {

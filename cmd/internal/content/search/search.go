@@ -68,6 +68,12 @@ func (s *Searcher) searchAs(ctx context.Context, account string, in wire.Query) 
 	if spaces, err = s.keepMemberships(ctx, account, spaces); err != nil {
 		return wire.Hits{}, err
 	}
+	if wire.IsBot(account) {
+		q.bot = account
+		if q.direct, err = contentlink.ListDirectSpaces.Call(ctx, s.env.Core, account); err != nil {
+			return wire.Hits{}, err
+		}
+	}
 	return q.execute(ctx, s, spaces)
 }
 
