@@ -42,8 +42,7 @@ function renderCard(context: Context, space: Space | null, file: Attachment, sto
   let download: AbortController | null = null;
   const draw = (received = 0): void => {
     setText(status, download ? m('fileProgress', { done: formatSize(received), size: formatSize(file.size) }) : formatSize(file.size));
-    button.ariaLabel = m(download ? 'cancelDownload' : 'download', { name: file.name, size: formatSize(file.size) });
-    glyph.replaceChildren(icon(download ? 'close' : 'download'));
+    glyph.replaceChildren(icon(download ? 'close' : 'download'), h('span', { class: 'said' }, m(download ? 'cancelDownload' : 'download')));
   };
   button.addEventListener('click', () => {
     if (download || !space) return download?.abort();
