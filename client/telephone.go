@@ -52,6 +52,14 @@ func AdmitTelephones(ctx context.Context, c *Client, knocks ...string) error {
 	return nil
 }
 
+// MayDecrypt reports whether the session of a stream has, or can get, the keys of an end-to-end
+// encrypted meeting. It is false without Config.E2EE, and for a telephone that no host has admitted
+// as a connector.
+func MayDecrypt(stream *Stream) bool {
+	s := stream.slot.m.session
+	return s.encryption != nil && !e2ee.IsPlaintextTelephone(s.room.self)
+}
+
 func (s *session) allowTelephones(lifetime time.Duration, admissions ...string) {
 	if s.encryption != nil {
 		e2ee.AllowTelephones(s.encryption.group, lifetime, admissions...)

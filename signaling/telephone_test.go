@@ -113,3 +113,20 @@ func TestSIPHostOfTheServer(t *testing.T) {
 		}
 	}
 }
+
+// A gateway that resumes a call replaces the telephone's session, but cannot undo its removal.
+func TestTelephoneRejoinsFromAnotherGateway(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		host, token := p.member("Ann", true), p.telephoneToken(Call{})
+		first := must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: token, Name: "Caller", E2EE: 1})
+		host.setDoor(true, true)
+		rejoin := &wire.Join{Version: 1, Token: token, Name: "Caller", E2EE: 1, Pass: first.Pass}
+		second := must[*wire.JoinOK](p.connect(), rejoin)
+		if len(second.Roster) != 2 || slices.ContainsFunc(second.Roster, func(p wire.Participant) bool { return p.ID == first.Participant }) {
+			t.Errorf("roster: %+v", second.Roster)
+		}
+		host.setDoor(false, false)
+		must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: second.Participant})
+		wantCode(t, p.connect().ask(rejoin), wire.RoomClosed)
+	})
+}

@@ -16,7 +16,7 @@ import (
 func TestCommand(t *testing.T) {
 	suite.Require(t, suite.SIP)
 	page := filepath.Join(t.TempDir(), "report.html")
-	cmd := exec.CommandContext(t.Context(), suite.Binary(t), "bench", "sip", "-calls", "4", "-participants", "2", "-duration", "3s", "-json", "-report", page)
+	cmd := exec.CommandContext(t.Context(), suite.Binary(t), "bench", "sip", "-calls", "6", "-participants", "3", "-duration", "3s", "-json", "-report", page)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -24,16 +24,17 @@ func TestCommand(t *testing.T) {
 		t.Fatalf("%v: %s", err, &stderr)
 	}
 	var got struct {
-		Calls  int      `json:"calls"`
-		CPU    float64  `json:"cpu_ratio_per_call"`
-		Answer float64  `json:"answer_seconds_p99"`
-		Delay  float64  `json:"added_delay_seconds_p50"`
-		Loss   *float64 `json:"loss_ratio"`
+		Calls    int      `json:"calls"`
+		Decoders int      `json:"decoders"`
+		CPU      float64  `json:"cpu_ratio_per_call"`
+		Answer   float64  `json:"answer_seconds_p99"`
+		Delay    float64  `json:"added_delay_seconds_p50"`
+		Loss     *float64 `json:"loss_ratio"`
 	}
 	if err := json.Unmarshal(out, &got); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if got.Calls != 4 || got.CPU <= 0 || got.Answer <= 0 || got.Delay <= 0 || got.Loss == nil || *got.Loss > 0.25 {
+	if got.Calls != 6 || got.Decoders != 6 || got.CPU <= 0 || got.Answer <= 0 || got.Delay <= 0 || got.Loss == nil || *got.Loss > 0.25 {
 		t.Errorf("result: %s", out)
 	}
 	if html, err := os.ReadFile(page); err != nil || !strings.Contains(string(html), "Delay from telephone to telephone") {

@@ -201,6 +201,7 @@ func (r *run) measureSteadyState(ctx context.Context, idleRSS int64) error {
 	}
 	const lateTicks = "sotto_sip_rtp_late_ticks_total"
 	out.Calls, out.LateTicks = int(after["sotto_sip_calls_in_meeting"]), int64(after[lateTicks]-before[lateTicks])
+	out.Decoders = int(after["sotto_sip_bridge_sources"])
 	out.CPURatio, out.ServerCPURatio = float64(last.gatewayCPU-first.gatewayCPU)/float64(elapsed), float64(last.serverCPU-first.serverCPU)/float64(elapsed)
 	out.CPURatioPerCall, out.RSSPerCall = out.CPURatio/float64(r.Calls), float64(peakRSS-idleRSS)/float64(r.Calls)
 	out.DelayP50, out.DelayP99, out.LossRatio = out.delays.At(0.5), out.delays.At(0.99), float64(out.FramesLost)/float64(out.FramesDue)

@@ -17,6 +17,7 @@ type result struct {
 	Calls        int          `json:"calls"` // in a meeting at the end
 	Participants int          `json:"participants"`
 	Cores        int          `json:"gateway_cores"`
+	Decoders     int          `json:"decoders"` // of Opus; the callers of a meeting share them
 
 	CPURatioPerCall float64          `json:"cpu_ratio_per_call"`
 	CPURatio        float64          `json:"cpu_ratio"`

@@ -100,7 +100,7 @@ func (s *Session) Start(joined *wire.JoinOK) {
 		}))
 		return
 	}
-	if isPlaintextTelephone(joined) { // it is sent no later step
+	if IsPlaintextTelephone(joined) { // it is sent no later step
 		state := joined.Encryption
 		state.Phase = wire.PhaseExecute
 		s.report(s.follow(state))

@@ -45,9 +45,9 @@ func AllowTelephones(s *Session, lifetime time.Duration, admissions ...string) {
 	}
 }
 
-// isPlaintextTelephone reports whether the client is a telephone that no host has admitted. It
+// IsPlaintextTelephone reports whether the client is a telephone that no host has admitted. It
 // stays outside the group, and the meeting falls back for as long as it is present.
-func isPlaintextTelephone(joined *wire.JoinOK) bool {
+func IsPlaintextTelephone(joined *wire.JoinOK) bool {
 	for _, p := range joined.Roster {
 		if p.ID == joined.Participant {
 			return p.Telephone && joined.AdmittedBy == ""

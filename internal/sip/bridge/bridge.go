@@ -7,8 +7,8 @@
 // Guarantees:
 //   - A caller hears a track only while the server forwards it to the caller's own client, and so
 //     never hears the caller's own audio.
-//   - Callers at the same sample rate share one decoder per track. A client with end-to-end
-//     encryption shares none: it hears only frames that it has decrypted itself.
+//   - Callers at the same sample rate share one decoder per track. A client that can hold a
+//     meeting's keys shares none: it hears only frames that it has decrypted itself.
 //   - Only speech is encoded. Each packet carries its audio level (RFC 6464).
 package bridge
 
@@ -114,12 +114,19 @@ func (b *Bridge) acceptStreams() {
 			continue
 		}
 		s := &subscription{}
-		if client.EncryptionOf(b.client) == nil {
-			s.packets = stream.Packets()
-			b.hub.subscribe(s, sourceKey{room: b.client.Room(), participant: stream.Participant, track: stream.Track.ID, sampleRate: b.sampleRate})
-		} else {
+		key := sourceKey{room: b.client.Room(), participant: stream.Participant, track: stream.Track.ID, sampleRate: b.sampleRate}
+		switch {
+		case client.MayDecrypt(stream):
 			b.hub.subscribe(s, sourceKey{owner: s, sampleRate: b.sampleRate})
 			b.readers.Go(func() { s.readFrames(b.ctx, stream) })
+		case client.EncryptionOf(b.client) != nil:
+			packets := make(chan client.Packet, queuedFrames)
+			s.packets = packets
+			b.hub.subscribe(s, key)
+			b.readers.Go(func() { unpackFrames(b.ctx, stream, packets) })
+		default:
+			s.packets = stream.Packets()
+			b.hub.subscribe(s, key)
 		}
 		b.subscriptions = append(b.subscriptions, s)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/pion/rtp"
+
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/sip/codec"
 	"github.com/sotto-edge/sotto/internal/sip/playout"
@@ -17,6 +19,8 @@ const (
 	// maxUnfedTicks is the number of ticks in which a subscription receives packets and the feeder
 	// does not, after which that subscription becomes the feeder.
 	maxUnfedTicks = 3
+	// queuedFrames is the capacity of the queue behind unpackFrames.
+	queuedFrames = 32
 )
 
 // subscription is one bridge's stream of a track. Its mutable fields are guarded by source.mu.
@@ -42,6 +46,22 @@ func (s *subscription) readFrames(ctx context.Context, stream *client.Stream) {
 			s.source.pushPacket(frame.Timestamp, frame.Data)
 		}
 		s.source.mu.Unlock()
+	}
+}
+
+// unpackFrames passes on the frames of a client that has end-to-end encryption enabled but no keys.
+// Its packets may be RED, or ciphertext from before the fallback, so they cannot be used directly.
+func unpackFrames(ctx context.Context, stream *client.Stream, packets chan<- client.Packet) {
+	defer close(packets)
+	for {
+		frame, err := stream.ReadFrame(ctx)
+		if err != nil {
+			return
+		}
+		select {
+		case packets <- client.Packet{Packet: &rtp.Packet{Header: rtp.Header{Timestamp: frame.Timestamp}, Payload: frame.Data}}:
+		default: // the media clock has stalled
+		}
 	}
 }
 
