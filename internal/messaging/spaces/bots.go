@@ -58,14 +58,6 @@ func newPageQuery(condition string) pageQuery {
 	return pageQuery{Domain.Query(selectMessages + condition), Domain.Query(selectMessages + concerns + condition)}
 }
 
-// read returns the messages that an account may be given.
-func (q pageQuery) read(tx *store.Tx, space wire.Space, account string, args ...any) ([]wire.Message, error) {
-	if isFiltered(space, account) {
-		return store.All(tx, q.filtered, append([]any{space.ID, account, " " + account + " "}, args...), scanMessage)
-	}
-	return store.All(tx, q.all, append([]any{space.ID}, args...), scanMessage)
-}
-
 // BotUser is an account that shares spaces with a bot.
 type BotUser struct {
 	Account string `json:"account"`

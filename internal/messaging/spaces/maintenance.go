@@ -21,8 +21,7 @@ var (
 // ListAll returns the messages after a sequence number, replies included.
 func (s Messages) ListAll(ctx context.Context, actor, space string, after int64, limit int) (out wire.Messages, err error) {
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) error {
-		found, err := listInSequence.read(tx, state, actor, after, limit+1)
-		out = newPage(found, limit, state.Version)
+		out, err = listInSequence.read(tx, state, actor, limit, after)
 		return err
 	})
 	return out, err

@@ -182,8 +182,7 @@ func (s Messages) List(ctx context.Context, actor, space string, r Range) (out w
 		bound = math.MaxInt64
 	}
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) error {
-		found, err := query.read(tx, state, actor, r.Thread, bound, r.Limit+1)
-		out = newPage(found, r.Limit, state.Version)
+		out, err = query.read(tx, state, actor, r.Limit, r.Thread, bound)
 		return err
 	})
 	if r.After == 0 {
@@ -208,14 +207,9 @@ func ReadChanges(tx *store.Tx, space wire.Space, after int64, limit int) (wire.M
 }
 
 func readChanges(tx *store.Tx, space wire.Space, account string, after int64, limit int) (wire.Messages, error) {
-	found, err := listChanges.read(tx, space, account, after, limit+1)
-	page := newPage(found, limit, space.Version)
+	page, err := listChanges.read(tx, space, account, limit, after)
 	if page.More {
-		page.Version = page.Messages[limit-1].Version
+		page.Version = page.Messages[len(page.Messages)-1].Version
 	}
 	return page, err
-}
-
-func newPage(found []wire.Message, limit int, version int64) wire.Messages {
-	return wire.Messages{Messages: append([]wire.Message{}, found[:min(limit, len(found))]...), More: len(found) > limit, Version: version}
 }
