@@ -108,6 +108,7 @@ func TestSearch(t *testing.T) {
 	awaitHits(t, alice, "zorblats", private, english)
 	awaitHits(t, bob, "zorblats", english)
 	awaitHits(t, alice, "cancel quenvik")
+	expectNoHitsForKMSMember(t, alice, bob, own, "quenvik")
 	if !slices.ContainsFunc(must(bob.Spaces(ctx))(t), func(s messaging.SpaceInfo) bool { return s.Title == title }) {
 		t.Error("the client cannot read the title")
 	}

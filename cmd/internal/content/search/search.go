@@ -57,12 +57,12 @@ func (s *Searcher) searchAs(ctx context.Context, account string, in wire.Query) 
 	if err != nil {
 		return wire.Hits{}, err
 	}
-	spaces := []string{in.Space}
-	if in.Space == "" {
-		if spaces, err = contentlink.ListMemberships.Call(ctx, s.env.Core, account); err != nil {
-			return wire.Hits{}, err
-		}
+	// The appliance's list applies too: any member can authorize at the KMS an account that a policy refuses.
+	spaces, err := contentlink.ListMemberships.Call(ctx, s.env.Core, account)
+	if err != nil {
+		return wire.Hits{}, err
 	}
+	spaces = slices.DeleteFunc(spaces, func(space string) bool { return in.Space != "" && space != in.Space })
 	// The check comes first: the lookups for a foreign space would tell a colluding appliance which of
 	// its messages have the words.
 	if spaces, err = s.keepMemberships(ctx, account, spaces); err != nil {
