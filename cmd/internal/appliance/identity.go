@@ -48,6 +48,8 @@ type identityLink struct {
 	peers http.RoundTripper // to the identity services of other nodes; nil: none
 
 	replays dpop.ReplayCache // of the cluster; nil on a single node
+
+	signOutHooks []func(device string) // set before the follower runs; they must not block
 }
 
 // newIdentityLink returns the link to the configured identity service, or nil if there is none.
@@ -81,6 +83,11 @@ func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, lo
 		}
 		l.sealed = &client.Sealed{Domain: idCfg.Domain, Roots: roots, Dial: func(ctx context.Context) (link.Conn, error) { return l.relay.Reach(ctx, idCfg.Domain) }}
 		follow.Client = &http.Client{Transport: l.sealed}
+	}
+	follow.SignedOut = func(_, device string) {
+		for _, hook := range l.signOutHooks {
+			hook(device)
+		}
 	}
 	l.feed, l.follower = follow.Client, issuer.Follow(follow)
 	l.accounts = auth.New(tokens, idCfg.Domain, cfg.Server.URL, l.follower, log)

@@ -50,6 +50,10 @@ func openMessaging(a *appliance) (err error) {
 	if err != nil {
 		return err
 	}
+	notifications, err := openPush(a, &service, m)
+	if err != nil {
+		return err
+	}
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log, Federation: peers.hooks(),
@@ -58,6 +62,9 @@ func openMessaging(a *appliance) (err error) {
 	m.content.hub.Register(m.server)
 	m.policy.start(a, operations, m.server)
 	m.files.Register(m.server)
+	if notifications != nil {
+		notifications.Register(m.server)
+	}
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
 	peers.mount(mux, m.server, operations)

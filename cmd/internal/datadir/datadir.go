@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/federation"
 	"github.com/sotto-edge/sotto/internal/messaging/files"
 	"github.com/sotto-edge/sotto/internal/messaging/index"
+	"github.com/sotto-edge/sotto/internal/messaging/push"
 	"github.com/sotto-edge/sotto/internal/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
@@ -73,7 +74,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
-			contentlink.Domain, federation.Domain, index.Domain,
+			contentlink.Domain, federation.Domain, index.Domain, push.Domain,
 		},
 	}
 }

@@ -30,6 +30,13 @@ func (h *Hub) presence(account string) string {
 	return state
 }
 
+// IsActive reports whether an account has an active socket on any node.
+func (h *Hub) IsActive(account string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.presence(account) == wire.Active
+}
+
 // changePresence applies a change that may affect an account's presence, and tells its watchers and
 // the other nodes.
 func (h *Hub) changePresence(account string, change func()) {

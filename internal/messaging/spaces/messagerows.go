@@ -124,5 +124,5 @@ func (t *transaction) announce(previous *wire.Message, m wire.Message) error {
 			return err
 		}
 	}
-	return t.broadcast(wire.Event{Type: wire.TypeMessage, Message: &m})
+	return t.broadcast(wire.Event{Type: wire.TypeMessage, Message: &m, Appended: previous == nil})
 }

@@ -54,6 +54,9 @@ type Event struct {
 	Thread   int64    `json:"thread,omitempty"`
 	State    string   `json:"state,omitempty"`
 
+	// Appended tells the publishers of this node that Message is new. It is not sent.
+	Appended bool `json:"-"`
+
 	ExpiresIn int64    `json:"expiresIn,omitempty"` // seconds until the socket closes, unless it authenticates again
 	Error     *Problem `json:"error,omitempty"`
 	Nonce     string   `json:"nonce,omitempty"`
