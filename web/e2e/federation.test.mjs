@@ -87,7 +87,7 @@ test('a user of another installation reads, writes and leaves, and is marked as 
   await bob.page.reload()
   await bob.see('.msg-banner', '接続できません')
   await bob.send('Are you there?')
-  await bob.see('.msg-row.pending', 'Are you there?')
+  await bob.see('.msg-row.pending', /Bob Ito.*Are you there/)
   await screenshot(bob, 'federation-unreachable')
   await bob.openSpace('社内')
   await bob.send('こちらは問題ありません')

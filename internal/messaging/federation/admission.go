@@ -65,7 +65,11 @@ func (s *Service) decideAdmission(ctx context.Context, p *peer, in admission) er
 	return s.cfg.Database.View(ctx, func(tx *store.Tx) error {
 		err := s.cfg.Policy.CheckOrganizations(tx, s.cfg.Domain, p.domain)
 		for _, account := range in.Members {
-			if err == nil && wire.DomainOf(account) == s.cfg.Domain {
+			switch {
+			case err != nil || wire.DomainOf(account) != s.cfg.Domain:
+			case wire.IsBot(account):
+				err = wire.Errorf(wire.CodeForbidden, "a bot of %s cannot join a space of another installation", s.cfg.Domain)
+			default:
 				err = s.cfg.Policy.CheckGuest(tx, account, in.Members)
 			}
 		}

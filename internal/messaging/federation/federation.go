@@ -104,6 +104,8 @@ func (s *Service) checkPolicy(ctx context.Context, p *peer) error {
 	return s.cfg.Database.View(ctx, func(tx *store.Tx) error { return s.cfg.Policy.CheckOrganizations(tx, s.cfg.Domain, p.domain) })
 }
 
+// isAccountOf reports whether an account is a user of a domain. Bots do not federate: the rules of
+// their administrator apply only at their own appliance.
 func isAccountOf(account, domain string) bool {
-	return wire.IsAccount(account) && wire.DomainOf(account) == domain
+	return wire.IsAccount(account) && wire.DomainOf(account) == domain && !wire.IsBot(account)
 }
