@@ -135,6 +135,7 @@ func TestCallSurvivesLossOfNode(t *testing.T) {
 	})
 	muted.Heard().AwaitTones(t, []int{siptest.HostTone, siptest.PhoneTone}, nil)
 	phone.Heard().AwaitTones(t, hostTone, []int{700})
+	a.AwaitOutput(t, "sip: gateway connected") // its link retries independently of the callers
 	if cdrs := listCDRs(t, a); len(cdrs) != 0 {
 		t.Errorf("calls have ended: %+v", cdrs)
 	}

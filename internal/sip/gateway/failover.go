@@ -217,7 +217,7 @@ type watchedLease struct {
 }
 
 // observe replaces the leases. After a pause in the observations their timeouts start again, because
-// whatever stalled this gateway may have stalled the others.
+// the cause of the pause may have stalled the other gateways too.
 func (w *leaseWatch) observe(leases []store.Lease, now time.Time) {
 	previous, stalled := w.others, now.Sub(w.observedAt) > syncTimeout
 	w.others, w.observedAt = make(map[string]watchedLease, len(leases)), now

@@ -55,7 +55,7 @@ func (s *Store) AddCDR(ctx context.Context, c CDR) error {
 		return fmt.Errorf("sip store: encode CDR: %w", err)
 	}
 	return s.db.Update(ctx, func(tx *db.Tx) error {
-		if err := s.replaceCheckpoint(tx, c.ID); err != nil {
+		if err := replaceCheckpoint(tx, c.ID, s.owner); err != nil {
 			return err
 		}
 		inserted, err := tx.Exec(insertCDR, c.ID, db.Micros(c.StartedAt), c.Direction, c.Trunk, c.Room, c.From, c.To, string(body))

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"crypto/cipher"
 	"errors"
 	"time"
 
@@ -108,7 +109,7 @@ func (s *Store) ClaimCheckpoints(ctx context.Context, from Lease, limit int) (cl
 		case state != from.State || state != LeaseReleased && renewed != db.Micros(from.RenewedAt):
 			return nil
 		}
-		found, err := s.readCheckpoints(tx, from.Owner, limit)
+		found, err := readCheckpoints(tx, s.aead, from.Owner, limit)
 		if err != nil {
 			return err
 		}
@@ -128,25 +129,25 @@ func (s *Store) ClaimCheckpoints(ctx context.Context, from Lease, limit int) (cl
 	return claimed, nil
 }
 
-func (s *Store) readCheckpoints(tx *db.Tx, owner string, limit int) ([]Checkpoint, error) {
+func readCheckpoints(tx *db.Tx, aead cipher.AEAD, owner string, limit int) ([]Checkpoint, error) {
 	return db.All(tx, selectCheckpoints, []any{owner, limit}, func(r db.Row) (c Checkpoint, err error) {
 		var sealed []byte
 		if err = r.Scan(&c.ID, &sealed); err == nil {
-			c.Body, _ = s.aead.Open(nil, nil, sealed, labelCheckpoint(c.ID)) // one damaged row must not strand the others
+			c.Body, _ = aead.Open(nil, nil, sealed, labelCheckpoint(c.ID)) // one damaged row must not strand the others
 		}
 		return c, err
 	})
 }
 
 // replaceCheckpoint deletes the checkpoint of a call whose CDR is being stored, or returns ErrMoved.
-func (s *Store) replaceCheckpoint(tx *db.Tx, id string) error {
+func replaceCheckpoint(tx *db.Tx, id, self string) error {
 	var owner string
 	switch err := tx.One(selectCheckpointOwner, []any{id}, &owner); {
 	case errors.Is(err, db.ErrNone):
 		return nil
 	case err != nil:
 		return err
-	case owner != s.owner:
+	case owner != self:
 		return ErrMoved
 	}
 	_, err := tx.Exec(deleteCheckpoint, id)

@@ -215,7 +215,7 @@ func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
 	// PostgreSQL's ORDER BY depends on the collation.
 	slices.SortFunc(rows, func(a, b settingRow) int { return strings.Compare(a.name, b.name) })
 	for _, row := range rows {
-		if err := s.decodeSetting(next, row); err != nil {
+		if err := decodeSetting(s.aead, next, row); err != nil {
 			return nil, fmt.Errorf("sip store: read %s %q: %w", row.kind, row.name, err)
 		}
 	}
@@ -246,8 +246,8 @@ type passwords struct {
 	Inbound  string `json:"inbound,omitempty"`
 }
 
-func (s *Store) decodeSetting(into *Snapshot, row settingRow) error {
-	plaintext, err := s.aead.Open(nil, nil, row.secret, row.additionalData())
+func decodeSetting(aead cipher.AEAD, into *Snapshot, row settingRow) error {
+	plaintext, err := aead.Open(nil, nil, row.secret, row.additionalData())
 	if err != nil {
 		return errors.New("the row was modified outside the gateway")
 	}

@@ -14,7 +14,7 @@ const cseqMargin = 100
 // Resume takes over a call from another agent by re-INVITE. A failure sends no BYE; see Terminate.
 func (a *Agent) Resume(ctx context.Context, state DialogState, auth Credentials, media MediaFunc) (*Call, error) {
 	state.LocalCSeq += cseqMargin
-	c, err := a.restoreCall(ctx, state, auth)
+	c, err := restoreCall(ctx, a, state, auth)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (a *Agent) Resume(ctx context.Context, state DialogState, auth Credentials,
 // does, and does nothing if the peer is unreachable.
 func (a *Agent) Terminate(ctx context.Context, state DialogState, auth Credentials, cause int, text string) {
 	state.LocalCSeq += 2 * cseqMargin
-	c, err := a.restoreCall(ctx, state, auth)
+	c, err := restoreCall(ctx, a, state, auth)
 	if err != nil {
 		return
 	}
@@ -46,7 +46,7 @@ func (a *Agent) Terminate(ctx context.Context, state DialogState, auth Credentia
 }
 
 // restoreCall connects to the peer of a saved dialog and returns a call that has not been started.
-func (a *Agent) restoreCall(ctx context.Context, state DialogState, auth Credentials) (*Call, error) {
+func restoreCall(ctx context.Context, a *Agent, state DialogState, auth Credentials) (*Call, error) {
 	if _, err := sipmsg.ParseURI(state.RemoteTarget); err != nil || state.CallID == "" || tagOf(state.Local) == "" ||
 		!state.Peer.IsValid() || !slices.Contains([]Transport{UDP, TCP, TLS}, state.Transport) || state.Secure && state.Transport != TLS {
 		return nil, errors.New("ua: resume call: invalid dialog state")
