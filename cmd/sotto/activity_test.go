@@ -21,7 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// Row AU2: what people do in meetings, what administrators do, who is refused and what fails is known after a restart, by ids and without
+// Rows AU2 and FR4: what people do in meetings, what administrators do, who is refused and what fails is known after a restart, by ids and without
 // a word of what was said; administrators read it by the admin API and by `sotto ctl`.
 func TestActivity(t *testing.T) {
 	const relaying = anyPorts + "public_addresses = [\"127.0.0.1\"]\n[turn]\nenabled = true\nlisten = \"127.0.0.1:0\"\ntls_listen = \"\"\nrelay_addresses = [\"127.0.0.1\"]\n"

@@ -73,7 +73,8 @@ func TestStalledRequestsTimeOut(t *testing.T) {
 	}
 }
 
-// One source cannot take all file descriptors or exceed the configured limit; others still join.
+// One source cannot take all file descriptors or exceed the configured limit; others still join
+// (row FR2).
 func TestConnectionLimitPerSource(t *testing.T) {
 	t.Parallel()
 	const greedy, other, loopback = "198.18.0.2", "198.18.0.3", "127.0.0.1"
