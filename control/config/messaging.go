@@ -9,28 +9,18 @@ type Messaging struct {
 
 	MessagingFederation
 	MessagingFiles
-<<<<<<< HEAD
 	MessagingBots
-}
-
-func defaultMessaging() Messaging {
-	return Messaging{Enabled: true, WritesPerSecond: 10, MessagingFiles: defaultMessagingFiles(), MessagingBots: MessagingBots{EgressNetworks: []string{}}}
-=======
 	MessagingPush
 }
 
 func defaultMessaging() Messaging {
-	return Messaging{Enabled: true, WritesPerSecond: 10, MessagingFiles: defaultMessagingFiles(), MessagingPush: defaultMessagingPush()}
->>>>>>> 794827e0 (messaging: send Web Push notifications without content)
+	return Messaging{Enabled: true, WritesPerSecond: 10, MessagingFiles: defaultMessagingFiles(), MessagingPush: defaultMessagingPush(), MessagingBots: MessagingBots{EgressNetworks: []string{}}}
 }
 
 func (m Messaging) validate(wrong func(key, format string, args ...any)) {
 	m.MessagingFiles.validate(wrong)
-<<<<<<< HEAD
 	m.MessagingBots.validate(wrong)
-=======
 	m.MessagingPush.validate(wrong)
->>>>>>> 794827e0 (messaging: send Web Push notifications without content)
 	if m.WritesPerSecond < 1 || m.WritesPerSecond > 100_000 {
 		wrong("messaging.writes_per_second", "%d: want 1 to 100000", m.WritesPerSecond)
 	}
