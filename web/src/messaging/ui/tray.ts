@@ -129,7 +129,8 @@ export class Tray implements Part {
         const { state, stored, error } = upload;
         element.dataset['state'] = state;
         status.hidden = state === 'failed';
-        alert.hidden = resume.hidden = state !== 'failed';
+        alert.hidden = state !== 'failed';
+        resume.hidden = alert.hidden || error === 'file_too_large';
         bar.hidden = state === 'failed' || state === 'complete';
         if (stored > 0) setAttribute(bar, 'value', String(stored / size));
         if (error) setText(alert, describeError(error));
