@@ -17,12 +17,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/clusterlab"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/s3test"
+	"github.com/sotto-edge/sotto/internal/store/storetest"
 	"github.com/sotto-edge/sotto/internal/suite"
 )
 
-// openSpaceOnCluster returns a space of a client that prefers the second node.
+// openSpaceOnCluster returns a space of a client that prefers the second node. The nodes share one
+// network namespace, so that they reach an S3 service on loopback.
 func openSpaceOnCluster(t *testing.T, toml string) (*clusterlab.Lab, *messaging.Space) {
-	lab := startLab(t, clusterlab.Config{Services: true, TOML: toml})
+	storetest.Need(t)
+	lab := must(clusterlab.Start(bounded(t), clusterlab.Config{Binary: must(findBinary())(t), Nodes: 3, Services: true, TOML: toml}))(t)
+	t.Cleanup(func() {
+		for _, n := range lab.Nodes {
+			logIfFailed(t, n.Name, n.Log())
+		}
+		check(t, lab.Close())
+	})
 	for _, n := range lab.Nodes {
 		check(t, clusterlab.WaitForServices(bounded(t), n))
 	}
