@@ -68,6 +68,7 @@ function renderCard(context: Context, space: Space | null, file: Attachment, sto
 function renderPreview(space: Space, preview: Preview): HTMLElement {
   const scale = Math.min(1, previewBox.width / preview.width, previewBox.height / preview.height);
   const image = Object.assign(h('img'), { alt: '', width: Math.ceil(preview.width * scale), height: Math.ceil(preview.height * scale), draggable: false });
+  image.style.aspectRatio = `${preview.width} / ${preview.height}`; // also before it has loaded
   const frame = h('span', { class: 'msg-preview' }, image);
   const show = async (): Promise<void> => {
     const url = URL.createObjectURL(await space.files.fetchPreview(preview));
