@@ -10377,7 +10377,7 @@ var n_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, r_ = 200, i_ = 320, a_ = 5e3, o_ = class {
+}, r_ = 200, i_ = 320, a_ = 16, o_ = 5e3, s_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
@@ -10401,12 +10401,13 @@ var n_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		for (let t of new Set(e.map(Ug))) {
-			let n = e.filter((e) => Ug(e) === t);
-			this.lookUp(...n).catch(() => setTimeout(() => {
-				for (let e of n) this.requested.delete(e);
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Ug)])].slice(0, a_), n = (e) => t.indexOf(Ug(e));
+		for (let t of new Set(e.map(n))) {
+			let r = e.filter((e) => n(e) === t);
+			this.lookUp(...r).catch(() => setTimeout(() => {
+				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, a_));
+			}, o_));
 		}
 	}
 	remember(e) {
@@ -10423,7 +10424,7 @@ var n_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, s_ = class {
+}, c_ = class {
 	space;
 	transport;
 	report;
@@ -10434,8 +10435,8 @@ var n_ = class {
 	}
 	refresh(e) {
 		return this.enqueue(async () => {
-			let t = e && e.version >= this.position.version ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
-			t.version < this.position.version && (this.position = {
+			let t = e && (e.unreachable || e.version >= this.position.version) ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
+			t.version < this.position.version && !t.unreachable && (this.position = {
 				version: t.version,
 				sequence: t.sequence
 			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && !t.unreachable && await this.catchUp();
@@ -10470,8 +10471,8 @@ var n_ = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, c_ = 2 ** 31, l_ = 4 << 20, u_ = 12, d_ = 255, f_ = (e) => Math.max(1, Math.ceil(e / l_));
-function p_(e) {
+}, l_ = 2 ** 31, u_ = 4 << 20, d_ = 12, f_ = 255, p_ = (e) => Math.max(1, Math.ceil(e / u_));
+function m_(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10479,71 +10480,71 @@ function p_(e) {
 		size: e
 	};
 }
-function m_(e = []) {
+function h_(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function h_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > d_ ? [
+function g_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > f_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var g_ = (e) => typeof e == "object" && e ? e : {}, __ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function v_(e) {
-	let { id: t, key: n, size: r } = g_(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && __(r, 0, c_) ? {
+var __ = (e) => typeof e == "object" && e ? e : {}, v_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function y_(e) {
+	let { id: t, key: n, size: r } = __(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && v_(r, 0, l_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function y_(e) {
-	let [t, { width: n, height: r }] = [v_(e), g_(e)];
-	return t && t.size <= 524288 && __(n, 1, 1024) && __(r, 1, 1024) ? {
+function b_(e) {
+	let [t, { width: n, height: r }] = [y_(e), __(e)];
+	return t && t.size <= 524288 && v_(n, 1, 1024) && v_(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function b_(e) {
+function x_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = g_(e), [i, a] = [v_(e), y_(r)];
+		let { name: t, type: n, preview: r } = __(e), [i, a] = [y_(e), b_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: h_(t),
+			name: g_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function x_({ id: e, size: t }, n) {
+function S_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var S_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function C_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(u_));
+var C_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function w_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(d_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: x_(e, t)
-	}, await S_(e, "encrypt"), n)));
+		additionalData: S_(e, t)
+	}, await C_(e, "encrypt"), n)));
 }
-async function w_(e, t, n) {
+async function T_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, u_),
-		additionalData: x_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await S_(e, "decrypt"), n.subarray(u_)).catch(() => null);
+		iv: n.subarray(0, d_),
+		additionalData: S_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await C_(e, "decrypt"), n.subarray(d_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var T_ = "sotto messaging 1", E_ = 128, D_ = 12, O_ = 16, k_ = 64;
-function A_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var E_ = "sotto messaging 1", D_ = 128, O_ = 12, k_ = 16, A_ = 64;
+function j_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		T_,
+		E_,
 		e,
 		t,
 		n,
@@ -10551,34 +10552,34 @@ function A_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function j_(e) {
+function M_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${T_} content`)
+		info: v(`${E_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function M_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / E_) * E_).fill(32);
+function N_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / D_) * D_).fill(32);
 	return n.set(t), n;
 }
-function N_(e) {
-	return D_ + M_(e).length + O_;
+function P_(e) {
+	return O_ + N_(e).length + k_;
 }
-async function P_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(D_)), i = await crypto.subtle.encrypt({
+async function F_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(O_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: A_(t)
-	}, e, M_(n));
+		additionalData: j_(t)
+	}, e, N_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function F_(e) {
+function I_(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -10587,48 +10588,48 @@ function F_(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > k_) return null;
+		if ("[{".includes(e) && ++r > A_) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function I_(e, t, n) {
+async function L_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, D_),
-			additionalData: A_(t)
+			iv: r.subarray(0, O_),
+			additionalData: j_(t)
 		};
-		return F_(await crypto.subtle.decrypt(i, e, r.subarray(D_)));
+		return I_(await crypto.subtle.decrypt(i, e, r.subarray(O_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var L_ = 32, R_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function z_(e) {
+var R_ = 32, z_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function B_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = b_(e.files);
+	let i = x_(e.files);
 	return {
 		text: t,
-		mentions: R_(n),
+		mentions: z_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function B_(e) {
-	if (N_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
+function V_(e) {
+	if (P_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function V_(e) {
+function H_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function H_(e, t, n) {
+async function U_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10638,14 +10639,14 @@ async function H_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: R_((await e.open({
-			...V_(n),
+		emoji: z_((await e.open({
+			...H_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= L_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = z_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= R_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = B_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10664,12 +10665,12 @@ async function H_(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var U_ = /* @__PURE__ */ new Set([
+var W_ = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), W_ = class {
+]), G_ = class {
 	store;
 	submit;
 	changed;
@@ -10715,7 +10716,7 @@ var U_ = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (e_(e) || U_.has(n)) throw e;
+				if (e_(e) || W_.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10733,12 +10734,12 @@ var U_ = /* @__PURE__ */ new Set([
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
 		}, t_(t.failures++));
 	}
-}, G_ = "[\\p{Script=Latin}\\p{Nd}]", K_ = RegExp(`^${G_}`, "u"), q_ = RegExp(`${G_}$`, "u"), J_ = /[^][\p{M}\uff9e\uff9f]*/gu, Y_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), X_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Z_(e, t) {
-	let n = t.map(Y_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (K_.test(e) ? `(?<!${G_})` : "") + X_(e) + (q_.test(e) ? `(?!${G_})` : ""));
+}, K_ = "[\\p{Script=Latin}\\p{Nd}]", q_ = RegExp(`^${K_}`, "u"), J_ = RegExp(`${K_}$`, "u"), Y_ = /[^][\p{M}\uff9e\uff9f]*/gu, X_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Z_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Q_(e, t) {
+	let n = t.map(X_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (q_.test(e) ? `(?<!${K_})` : "") + Z_(e) + (J_.test(e) ? `(?!${K_})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(J_)) for (r += Y_(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(Y_)) for (r += X_(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -10752,31 +10753,31 @@ function Z_(e, t) {
 	}
 	return a;
 }
-function Q_(e, t) {
-	let n = Y_(e), r = Y_(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (K_.test(e) ? `(?<!${G_})` : "") + X_(e) + (q_.test(e) ? `${G_}*` : "");
+function $_(e, t) {
+	let n = X_(e), r = X_(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (q_.test(e) ? `(?<!${K_})` : "") + Z_(e) + (J_.test(e) ? `${K_}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var $_ = 1024, ev = 50;
-async function tv(e, t, n) {
+var ev = 1024, tv = 50;
+async function nv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > $_) throw new i("too_large", `a query has at most ${$_} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > ev) throw new i("bad_request", `limit must be 1 to ${ev}`);
+	if (new TextEncoder().encode(r).length > ev) throw new i("too_large", `a query has at most ${ev} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > tv) throw new i("bad_request", `limit must be 1 to ${tv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
 	try {
-		if ((await e.list()).includes("search")) return await nv(e, t, {
+		if ((await e.list()).includes("search")) return await rv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
 		if (!$g(e, "no_consent")) throw e;
 	}
-	return rv(t, n, a);
+	return iv(t, n, a);
 }
-async function nv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function rv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -10798,12 +10799,12 @@ async function nv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function rv(e, t, n) {
+function iv(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Q_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = $_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -10820,7 +10821,7 @@ function rv(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var iv = 429e5, av = class {
+var av = 429e5, ov = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -10841,7 +10842,7 @@ var iv = 429e5, av = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > iv) throw new i("stale_channel");
+			if (s < 0 || s > av) throw new i("stale_channel");
 			let c = wr(), f = {
 				resource: l,
 				key: u,
@@ -10882,7 +10883,7 @@ var iv = 429e5, av = class {
 			createdAt: Date.now()
 		};
 	}
-}, ov = "/events", sv = 2e4, cv = 3e4, lv = class {
+}, sv = "/events", cv = 2e4, lv = 3e4, uv = class {
 	url;
 	transport;
 	listener;
@@ -10893,7 +10894,7 @@ var iv = 429e5, av = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Bg + ov, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Bg + sv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -10901,7 +10902,7 @@ var iv = 429e5, av = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(sv, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(cv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -10922,8 +10923,8 @@ var iv = 429e5, av = class {
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(sv, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", ov, e).catch(() => null);
+		this.schedule(cv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", sv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -10939,16 +10940,16 @@ var iv = 429e5, av = class {
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(cv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(lv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, uv = 6e5;
-async function dv({ signal: e, waiting: t }, n) {
+}, dv = 6e5;
+async function fv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(uv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(dv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
@@ -10957,20 +10958,20 @@ async function dv({ signal: e, waiting: t }, n) {
 	}
 	throw new i("cancelled");
 }
-var fv = class {
+var pv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await dv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await fv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * l_)), s >= f_(e.size)) return;
-			let o = await t.slice(s * l_, (s + 1) * l_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * u_)), s >= p_(e.size)) return;
+			let o = await t.slice(s * u_, (s + 1) * u_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await C_(e, s, o);
-			await dv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await w_(e, s, o);
+			await fv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -10978,27 +10979,27 @@ var fv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await dv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await fv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return w_(e, t, new Uint8Array(r));
+		return T_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, pv = "image/jpeg", mv = 640, hv = .8, gv = 50 << 20;
-async function _v(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > gv) return null;
+}, mv = "image/jpeg", hv = 640, gv = .8, _v = 50 << 20;
+async function vv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > _v) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, mv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, hv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: pv,
-				quality: hv
+				type: mv,
+				quality: gv
 			})
 		};
 	} catch {
@@ -11007,7 +11008,7 @@ async function _v(e) {
 		t?.close();
 	}
 }
-function vv(e) {
+function yv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11026,7 +11027,7 @@ function vv(e) {
 	return null;
 }
 // src/messaging/upload.ts
-var yv = class {
+var bv = class {
 	name;
 	size;
 	host;
@@ -11041,7 +11042,7 @@ var yv = class {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = h_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = g_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11081,10 +11082,10 @@ var yv = class {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > c_) throw new i("file_too_large", `a file has at most ${c_} bytes`);
-		let r = await this.storeFile(e), a = await _v(this.source);
+		if (this.size > l_) throw new i("file_too_large", `a file has at most ${l_} bytes`);
+		let r = await this.storeFile(e), a = await vv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...p_(a.image.size),
+			...m_(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11102,13 +11103,13 @@ var yv = class {
 			if (!$g(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = p_(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = m_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, bv = "sotto.upload ", xv = 1728e5, Sv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, xv = "sotto.upload ", Sv = 1728e5, Cv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Cv = class {
+]), wv = class {
 	backend;
 	writer;
 	resource;
@@ -11119,15 +11120,15 @@ var yv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(bv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(xv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < xv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Sv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Sv(e) ? v_(i) : null;
+					}, a.sealed), o = i?.source === Cv(e) ? y_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11141,9 +11142,9 @@ var yv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Sv(t)
+					source: Cv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(bv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(xv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11154,28 +11155,28 @@ var yv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(bv + e);
+			localStorage.removeItem(xv + e);
 		} catch {}
 	}
-}, wv = 50, Tv = 3e5, Ev = class {
+}, Tv = 50, Ev = 3e5, Dv = class {
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
 		this.host = {
 			changed: n,
-			chunks: new fv(t, r.id),
-			log: new Cv(e, i, Wg(r)),
+			chunks: new pv(t, r.id),
+			log: new wv(e, i, Wg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new yv(this.host, e);
+		return new bv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === f_(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === p_(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11183,9 +11184,9 @@ var yv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Tv) }), r = vv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Ev) }), r = yv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: pv });
+		let a = new Blob([n], { type: mv });
 		return this.cachePreview(e.id, a), a;
 	}
 	noteQueued(e = []) {
@@ -11193,13 +11194,13 @@ var yv = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > wv && this.previews.delete(n);
+		n && this.previews.size > Tv && this.previews.delete(n);
 	}
-}, Dv = 1e4;
-function Ov({ authId: e }, t) {
+}, Ov = 1e4;
+function kv({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var kv = class {
+var Av = class {
 	services;
 	space;
 	repairMembers;
@@ -11229,20 +11230,20 @@ var kv = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Dv) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Ov) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
 		if (t.peer && ![t.peer, r.account].map(Ug).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
 		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Wg(t)), c = t.domain === Ug(r.account);
 		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Wg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Ov(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(kv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Av = class {
+}, jv = class {
 	services;
 	space;
 	writer;
@@ -11265,7 +11266,7 @@ var kv = class {
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: Ov(e, this.space),
+			account: kv(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11323,7 +11324,7 @@ var kv = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => Ov(e, this.space)));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => kv(e, this.space)));
 		await $(() => this.services.backend.kms.authorize(Wg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
@@ -11338,7 +11339,7 @@ var kv = class {
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await $(async () => {
-			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => Ov(t, this.space) === e);
+			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => kv(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11349,7 +11350,7 @@ var kv = class {
 		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Ug(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, jv = class {
+}, Mv = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11397,7 +11398,7 @@ var kv = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Mv = class {
+}, Nv = class {
 	id;
 	resource;
 	members;
@@ -11414,7 +11415,7 @@ var kv = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new kv(e, t, () => this.members.list()), this.members = new Av(e, t, this.writer), this.files = new Ev(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new Av(e, t, () => this.members.list()), this.members = new jv(e, t, this.writer), this.files = new Dv(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Ug(this.services.backend.account) ? "" : this.domain;
@@ -11438,7 +11439,7 @@ var kv = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new jv((t) => this.history({
+		let t = this.timelines.get(e) ?? new Mv((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11459,7 +11460,7 @@ var kv = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		B_(n);
+		V_(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await $(this.writer.prepare({
 			purpose: "message",
@@ -11481,7 +11482,7 @@ var kv = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(V_(e), { emoji: t }, n)));
+		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(H_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return $(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11512,7 +11513,7 @@ var kv = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: m_(n.files)
+			files: h_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11551,7 +11552,7 @@ var kv = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => H_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => U_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11578,10 +11579,10 @@ var kv = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Nv = (e) => e.map((e) => ({
+}, Pv = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Pv = class e {
+})), Fv = class e {
 	account;
 	directory;
 	outbox;
@@ -11606,7 +11607,7 @@ var kv = class {
 			backend: e,
 			transport: new n_(e),
 			changed: t
-		}, this.channel = new av(this.services), this.directory = new o_(this.services), this.outbox = new W_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new lv(e.origin, this.services.transport, {
+		}, this.channel = new ov(this.services), this.directory = new s_(this.services), this.outbox = new G_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new uv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
@@ -11651,7 +11652,7 @@ var kv = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Nv(t)
+			members: Pv(t)
 		});
 	}
 	async openDirect(e) {
@@ -11665,11 +11666,11 @@ var kv = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Nv([e])
+			members: Pv([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		B_(n);
+		V_(n);
 		let r = wr();
 		return await this.outbox.add({
 			id: r,
@@ -11680,7 +11681,7 @@ var kv = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return tv(this.channel, this.spaces, e);
+		return nv(this.channel, this.spaces, e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11722,7 +11723,7 @@ var kv = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!Hg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Mv(this.services, e), r = new s_(n, this.started ? {
+		let n = new Nv(this.services, e), r = new c_(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11779,7 +11780,7 @@ var kv = class {
 			}
 		}
 	}
-}, Fv = 4096, Iv = class {
+}, Iv = 4096, Lv = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -11790,7 +11791,7 @@ var kv = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await P_(n, e, t)
+			data: await F_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -11798,7 +11799,7 @@ var kv = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && I_(r, n, t.data);
+		return r && L_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -11806,9 +11807,9 @@ var kv = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Fv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Iv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await j_(t)
+			key: await M_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -11818,7 +11819,7 @@ var kv = class {
 			throw t;
 		}
 	}
-}, Lv = class {
+}, Rv = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -11878,7 +11879,7 @@ var kv = class {
 	}
 };
 // sdk/src/messaging.ts
-async function Rv({ server: e, credentials: t, identityFingerprint: n }) {
+async function zv({ server: e, credentials: t, identityFingerprint: n }) {
 	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Ig(a);
 	if (n) {
 		let e = await c.get("trust") ?? await sg(s);
@@ -11905,12 +11906,12 @@ async function Rv({ server: e, credentials: t, identityFingerprint: n }) {
 		await d.signIn(e, n);
 	}
 	u.device = u.state.device;
-	let f = await Pv.start({
+	let f = await Fv.start({
 		origin: r,
 		agent: d,
 		account: await d.accountName(),
-		keyring: new Iv(() => d.keys()),
-		outbox: new Lv(c, o("outbox")),
+		keyring: new Lv(() => d.keys()),
+		outbox: new Rv(c, o("outbox")),
 		kms: {
 			resource: async (e) => (await d.keys()).resource(e),
 			createResource: async (e) => (await d.keys()).createResource(e),
@@ -11922,4 +11923,4 @@ async function Rv({ server: e, credentials: t, identityFingerprint: n }) {
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
 	return f;
 }
-export { i as Failure, mg as Meeting, r as SottoRoom, Rv as connectMessaging, pg as join, Z_ as locateMatches };
+export { i as Failure, mg as Meeting, r as SottoRoom, zv as connectMessaging, pg as join, Q_ as locateMatches };

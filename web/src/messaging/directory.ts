@@ -8,6 +8,8 @@ import { domainOf } from './wire';
 const maxLookup = 200;
 /** A mention can name any account. An oversized one would make the lookup of the others fail. */
 const maxAccountLength = 320;
+/** One message can mention thousands of domains. Those beyond this number share their requests. */
+const maxSeparateDomains = 16;
 const failedLookupMs = 5000;
 
 /** An entry of the directory. */
@@ -65,8 +67,11 @@ export class Directory {
   private lookUpBatch(): void {
     const { batch } = this;
     this.batch = [];
-    for (const domain of new Set(batch.map(domainOf))) { // separately, so that an unreachable organization hides no other names
-      const accounts = batch.filter((account) => domainOf(account) === domain);
+    // Domains go separately, so that an unreachable organization hides no other names.
+    const separate = [...new Set([this.suffix.slice(1), ...batch.map(domainOf)])].slice(0, maxSeparateDomains);
+    const groupOf = (account: string): number => separate.indexOf(domainOf(account));
+    for (const group of new Set(batch.map(groupOf))) {
+      const accounts = batch.filter((account) => groupOf(account) === group);
       this.lookUp(...accounts).catch(() => setTimeout(() => {
         for (const account of accounts) this.requested.delete(account);
         this.services.changed();

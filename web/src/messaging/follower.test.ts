@@ -38,7 +38,8 @@ test('after a restore from a backup, messages with reused versions are reported'
   const follower = new Follower(space, { version: 2, sequence: 2 }, transport, (message, isNew) => reported.push([message.id, isNew]));
   await space.timeline().loadOlder();
   await follower.refresh(restored); // only an overtaken response
-  expect(space.info.sequence).toBe(2);
+  await follower.refresh({ ...restored, unreachable: true }); // only the last known state
+  expect(space.info).toMatchObject({ sequence: 2, unreachable: true });
 
   [state, messages] = [restored, [notice(1, 1)]];
   await follower.refresh(restored);
@@ -49,6 +50,6 @@ test('after a restore from a backup, messages with reused versions are reported'
 });
 
 test('nothing is encrypted for a direct space at the KMS of a third organization', async () => {
-  const writer = new Writer({ transport: {} as Transport, backend: { account: 'a@x' } as Backend, changed: () => {} }, { id: 's', domain: 'y', peer: 'b@x' } as wire.Space);
+  const writer = new Writer({ transport: {} as Transport, backend: { account: 'a@x' } as Backend, changed: () => {} }, { id: 's', domain: 'y', peer: 'b@x' } as wire.Space, async () => {});
   await expect(writer.prepare({ purpose: 'message' }, {}, async () => {})()).rejects.toMatchObject({ code: 'foreign_member' });
 });

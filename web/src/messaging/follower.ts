@@ -29,8 +29,8 @@ export class Follower {
   /** Adopts the state, by default a fresh one, and reads the changes that have been missed. */
   refresh(known?: wire.Space): Promise<void> {
     return this.enqueue(async () => {
-      const state = known && known.version >= this.position.version ? known : await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`);
-      if (state.version < this.position.version) { // the appliance was restored from a backup, and uses the versions again
+      const state = known && (known.unreachable || known.version >= this.position.version) ? known : await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`);
+      if (state.version < this.position.version && !state.unreachable) { // the appliance was restored from a backup, and uses the versions again
         this.position = { version: state.version, sequence: state.sequence };
         this.space.rewind(state);
       }

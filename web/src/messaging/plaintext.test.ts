@@ -42,3 +42,14 @@ test('an oversized mention is not looked up', async () => {
   await directory.lookUp(oversized, 'u2@x.org');
   expect([requested, directory.get(oversized)]).toEqual([['u2'], null]);
 });
+
+test('mentions of many domains cause few lookups', async () => {
+  const requests: string[][] = [];
+  const lookUpPeople = async (ids: string[]): Promise<never[]> => (requests.push(ids), []);
+  const directory = new Directory({ backend: { account: 'u1@x.org', agent: { lookUpPeople } }, changed() {} } as unknown as Services);
+  for (let i = 0; i < 5000; i++) directory.get(`a@d${i}`);
+  directory.get('u2@x.org');
+  await expect.poll(() => requests.flat().length, { timeout: 30_000 }).toBe(5001);
+  expect(requests.length).toBeLessThan(50);
+  expect(requests).toContainEqual(['u2']);
+});
