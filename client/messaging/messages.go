@@ -79,6 +79,8 @@ func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
 	}
 	if m.Kind != wire.Text {
 		out.Accounts = m.Accounts
+	} else if m.Content == nil && !out.Deleted {
+		out.Err = fmt.Errorf("%w: the content is missing", ErrUnreadable)
 	}
 	if m.Content != nil {
 		var content envelope.Message

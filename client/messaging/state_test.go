@@ -32,3 +32,12 @@ func TestWatcherFollowsARestoredSpace(t *testing.T) {
 		t.Errorf("got %+v, want a new message", w.pending[1])
 	}
 }
+
+func TestMessageWithoutContentIsUnreadable(t *testing.T) {
+	for deletedBy, want := range map[string]error{"": ErrUnreadable, wire.DeletedByPolicy: nil} {
+		m, err := new(Space).decrypt(t.Context(), wire.Message{Kind: wire.Text, Sender: "u_bob@example.org", DeletedBy: deletedBy})
+		if err != nil || !errors.Is(m.Err, want) {
+			t.Errorf("deleted by %q: got %v and %v, want %v", deletedBy, m.Err, err, want)
+		}
+	}
+}
