@@ -1,4 +1,4 @@
-// Rows X2 and N6: users of two installations share a space, and see who is external.
+// Row N6: users of two installations share a space, and see who is external.
 // SOTTO_PICTURES=docs/img writes the screenshot of the manual.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -51,6 +51,7 @@ async function signUp(server, name, options) {
   return device
 }
 
+// Row X2.
 test('a user of another installation reads, writes and leaves, and is marked as external', { timeout: 280_000 }, async () => {
   const [alice, bob] = await Promise.all([signUp(home, 'Alice Moreau'), signUp(other, 'Bob Ito', { locale: 'ja-JP' })])
   await bob.createGroup('社内', [])
