@@ -8,7 +8,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/token"
-	"github.com/sotto-edge/sotto/turn/policy"
 )
 
 // openPush starts Web Push notifications of new messages. It returns nil if they are disabled.
@@ -22,9 +21,13 @@ func openPush(a *appliance, service *spaces.Config, m *messaging) (*push.Service
 	if err != nil {
 		return nil, err
 	}
+	guard, err := newEgressGuard(a.cfg)
+	if err != nil {
+		return nil, err
+	}
 	s, err := push.New(push.Config{
 		Database: service.Database, Secret: seed.Derive("web push").Key(), Contact: cmp.Or(cfg.PushContact, a.cfg.Server.URL),
-		Allow: policy.NewPeers(cfg.PushNetworks(), nil).Addr, IsActive: m.hub.IsActive, Log: a.log,
+		Guard: guard, IsActive: m.hub.IsActive, Log: a.log,
 	})
 	if err != nil {
 		return nil, err

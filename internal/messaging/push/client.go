@@ -7,16 +7,12 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
@@ -24,34 +20,17 @@ import (
 
 const (
 	requestTimeout   = 10 * time.Second
-	maxResponseBytes = 16 << 10 // of the header, and of the body
+	maxResponseBytes = 16 << 10
 	// timeToLive is how long a push service keeps a message for a device that is offline.
 	timeToLive = 24 * time.Hour
 	// paddedBytes is the length of every plaintext, so that the size does not reveal a mention.
 	paddedBytes = 160
 )
 
-var errBlocked = errors.New("the address is not public; see messaging.push_allowed_networks")
-
 // client posts to push services (RFC 8030).
 type client struct {
 	vapid     vapid
-	transport *http.Transport
-}
-
-// newTransport checks the address of each connection, after name resolution. It uses no proxy, which
-// would hide that address.
-func newTransport(allow func(netip.Addr) bool, tlsConfig *tls.Config) *http.Transport {
-	dialer := net.Dialer{Timeout: requestTimeout, Control: func(_, address string, _ syscall.RawConn) error {
-		if target, err := netip.ParseAddrPort(address); err != nil || !allow(target.Addr()) {
-			return errBlocked
-		}
-		return nil
-	}}
-	return &http.Transport{
-		DialContext: dialer.DialContext, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: requestTimeout, ForceAttemptHTTP2: true, DisableCompression: true,
-		MaxIdleConns: maxRequests, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxResponseBytes,
-	}
+	transport http.RoundTripper
 }
 
 // post sends one message, and returns the status and the delay that Retry-After asks for. It follows

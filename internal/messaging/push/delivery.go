@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -33,7 +34,7 @@ func (s *Service) attemptDelivery(ctx context.Context, d delivery) time.Duration
 	case status/100 == 2:
 		s.sent.Add(1)
 		return 0
-	case errors.Is(err, errBlocked):
+	case errors.Is(err, egress.ErrRefused):
 		s.blocked.Add(1)
 	case status == http.StatusNotFound, status == http.StatusGone:
 		if err = s.deleteEndpoint(ctx, d.to.endpoint); err == nil {

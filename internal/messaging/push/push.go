@@ -8,17 +8,16 @@ package push
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -38,13 +37,12 @@ type Config struct {
 	Secret [32]byte
 	// Contact is the operator's mailto: or https: URI for push services. It may be empty.
 	Contact string
-	// Allow decides whether a connection may be made to an address.
-	Allow func(netip.Addr) bool
+	// Guard decides which endpoints may be reached.
+	Guard egress.Guard
 	// IsActive reports whether an account is using one of its devices.
 	IsActive func(account string) bool
 	Log      *slog.Logger
 
-	TLS   *tls.Config      // default: the system's roots
 	Delay time.Duration    // before a batch and the first retry; default: one second
 	Now   func() time.Time // default: time.Now
 }
@@ -92,7 +90,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	cfg.Delay = cmp.Or(cfg.Delay, defaultDelay)
 	s := &Service{
-		cfg: cfg, client: client{identity, newTransport(cfg.Allow, cfg.TLS)}, wake: make(chan struct{}, 1),
+		cfg: cfg, client: client{identity, cfg.Guard.NewTransport()}, wake: make(chan struct{}, 1),
 		notices: map[string][]notice{}, signedOut: map[string]bool{},
 	}
 	s.queue = newQueue(s.attemptDelivery)
@@ -137,7 +135,6 @@ func (s *Service) signal() {
 
 // Run sends notifications until the context ends. It does nothing while no message is sent.
 func (s *Service) Run(ctx context.Context) error {
-	defer s.client.transport.CloseIdleConnections()
 	defer s.queue.wait()
 	for {
 		select {

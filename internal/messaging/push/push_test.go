@@ -22,6 +22,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -75,7 +76,7 @@ func TestMalformedSubscriptionsAreRefused(t *testing.T) {
 		"off the curve": {Endpoint: endpoint, Keys: wire.PushKeys{P256DH: strings.Replace(exampleKeys.P256DH, "sr7", "sr8", 1), Auth: exampleKeys.Auth}},
 		"short secret":  {Endpoint: endpoint, Keys: wire.PushKeys{P256DH: exampleKeys.P256DH, Auth: "AAAA"}},
 	} {
-		_, err := parseSubscription(in)
+		_, err := parseSubscription(egress.Guard{}, in)
 		if problem, ok := errors.AsType[*wire.Problem](err); !ok || problem.Code != wire.CodeBadRequest {
 			t.Errorf("%s: got %v", name, err)
 		}
@@ -87,7 +88,7 @@ func FuzzParseSubscription(f *testing.F) {
 	identity, err := deriveVAPID([32]byte{}, "") // zero is not a valid scalar
 	check(f, err)
 	f.Fuzz(func(t *testing.T, endpoint, key, auth string) {
-		to, err := parseSubscription(wire.PushSubscription{Endpoint: endpoint, Keys: wire.PushKeys{P256DH: key, Auth: auth}})
+		to, err := parseSubscription(egress.Guard{}, wire.PushSubscription{Endpoint: endpoint, Keys: wire.PushKeys{P256DH: key, Auth: auth}})
 		if err != nil {
 			return
 		}
@@ -104,7 +105,6 @@ type fixture struct {
 	spaces      *spaces.Service
 	mock        *httptest.Server
 	connections atomic.Int64
-	allowed     atomic.Bool
 	active      bool
 	now         time.Time
 
@@ -116,16 +116,16 @@ type fixture struct {
 func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, now: time.Now(), sizes: map[int]bool{}}
-		f.allowed.Store(true)
 		f.mock = httptest.NewUnstartedServer(http.HandlerFunc(f.serve))
 		f.mock.Config.ConnState = func(net.Conn, http.ConnState) { f.connections.Add(1) }
 		f.mock.StartTLS()
 		t.Cleanup(f.mock.Close)
 		db := storetest.Open(t, e.Fresh(t), spaces.Domain, Domain)
+		guard := egress.Guard{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, Roots: f.mock.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 		var err error
 		f.Service, err = New(Config{
-			Database: db, Secret: [32]byte{1}, Allow: func(a netip.Addr) bool { return a.IsLoopback() && f.allowed.Load() }, IsActive: func(string) bool { return f.active },
-			Log: slog.New(slog.DiscardHandler), TLS: f.mock.Client().Transport.(*http.Transport).TLSClientConfig, Delay: time.Millisecond, Now: func() time.Time { return f.now },
+			Database: db, Secret: [32]byte{1}, Guard: guard, IsActive: func(string) bool { return f.active },
+			Log: slog.New(slog.DiscardHandler), Delay: time.Millisecond, Now: func() time.Time { return f.now },
 		})
 		check(t, err)
 		f.spaces = spaces.New(spaces.Config{Database: db, Publishers: []spaces.Publisher{f.Service}})
@@ -250,7 +250,11 @@ func TestResponses(t *testing.T) {
 func TestAddressIsCheckedAtConnectTime(t *testing.T) {
 	each(t, func(f *fixture) {
 		f.subscribe(bob, "address")
-		f.allowed.Store(false)
+		f.cfg.Guard.Networks = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")} // admits any port, but not the mock's address
+		f.client.transport = f.cfg.Guard.NewTransport()
+		if f.Subscribe(f.Context(), bob, "refused", wire.PushSubscription{Endpoint: f.mock.URL, Keys: exampleKeys}) == nil {
+			f.Error("a loopback address was accepted")
+		}
 		named := strings.Replace(f.mock.URL, "127.0.0.1", "localhost", 1)
 		check(f, f.Subscribe(f.Context(), bob, "name", wire.PushSubscription{Endpoint: named, Keys: exampleKeys}))
 		f.send()

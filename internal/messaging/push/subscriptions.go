@@ -6,10 +6,10 @@ import (
 	"embed"
 	"encoding/base64"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/egress"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -58,9 +58,9 @@ func readSubscribers(tx *store.Tx, space string, now time.Time) ([]subscriber, e
 	})
 }
 
-func parseSubscription(in wire.PushSubscription) (subscription, error) {
-	if u, err := url.Parse(in.Endpoint); err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		return subscription{}, wire.Errorf(wire.CodeBadRequest, "endpoint must be an https URL without credentials")
+func parseSubscription(guard egress.Guard, in wire.PushSubscription) (subscription, error) {
+	if err := guard.CheckURL(in.Endpoint); err != nil {
+		return subscription{}, wire.Errorf(wire.CodeBadRequest, "endpoint: %v", err)
 	}
 	publicKey, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.Keys.P256DH, "="))
 	if err == nil {
@@ -79,12 +79,12 @@ func parseSubscription(in wire.PushSubscription) (subscription, error) {
 // Subscribe stores or renews the subscription of a device. It replaces another one with the same
 // endpoint, which an earlier sign-in in the same browser has left.
 func (s *Service) Subscribe(ctx context.Context, account, device string, in wire.PushSubscription) error {
-	parsed, err := parseSubscription(in)
+	parsed, err := parseSubscription(s.cfg.Guard, in)
 	if err != nil {
 		return err
 	}
-	if device == "" {
-		return wire.Errorf(wire.CodeForbidden, "only a signed-in device can subscribe")
+	if device == "" || wire.IsBot(account) {
+		return wire.Errorf(wire.CodeForbidden, "only a user's signed-in device can subscribe")
 	}
 	return s.cfg.Database.Update(ctx, func(tx *store.Tx) error {
 		if _, err := tx.Exec(deleteDevice, device); err != nil {
