@@ -1,9 +1,11 @@
 // Helpers for the browser tests of messaging: accounts, and the actions of the messages page.
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { until } from './lab.mjs'
 
 export const password = 'seven quiet geese at noon'
@@ -16,6 +18,23 @@ const readClaimCode = (server) => until('the identity service', () => new Promis
     else reject(new Error(text))
   }).on('error', reject).end()
 }))
+
+/** Gives the consent of two officers to a plaintext service, and waits until it runs. */
+export async function enableService(server, service, device) {
+  const run = async (...args) => (await promisify(execFile)(server.binary, [...args, '-config', server.config, '-data', server.data])).stdout
+  for (const officer of ['olga', 'otto']) {
+    const file = join(server.data, `${officer}.officer`)
+    writeFileSync(file, await run('kms', 'officers', 'add', officer), { mode: 0o600 })
+    await run('content', 'enable', service, '-officer-file', file)
+  }
+  await until(`${service} runs`, () => device.page.evaluate(async (name) => {
+    const path = '/api/v1/messaging/services'
+    const send = async (refused) => fetch(path, { headers: await window.sotto.account.do.authorization('GET', path, refused) })
+    const first = await send(null)
+    const response = first.ok ? first : await send({ authorization: '', nonce: first.headers.get('dpop-nonce') ?? '' })
+    return (await response.json()).services?.includes(name)
+  }, service))
+}
 
 /** One browser profile with the page open. */
 export class Device {
@@ -118,6 +137,24 @@ export class Device {
     const card = await this.see('.msg-row:not(.pending) .msg-file', name)
     const [download] = await Promise.all([this.page.waitForEvent('download'), this.click('download', card)])
     return { name: download.suggestedFilename(), content: readFileSync(await download.path()) }
+  }
+
+  /** Searches until the results mark exactly these words, because the index follows a message with a delay. */
+  async search(text, marks) {
+    if (!await this.page.locator('#msg-search-text').count()) await this.click('search-messages')
+    await until(`${this.name} finds ${text}`, async () => {
+      await this.page.fill('#msg-search-text', text)
+      await this.page.keyboard.press('Enter')
+      assert.deepEqual(await this.readMarks(), marks)
+      return true
+    })
+  }
+
+  /** Waits for the results of a search, and returns their marked words. */
+  async readMarks() {
+    await this.page.evaluate(() => new Promise(requestAnimationFrame))
+    await this.page.locator('.msg-search [aria-busy=false]').waitFor({ state: 'attached' })
+    return this.page.locator('.msg-hit mark').allTextContents()
   }
 
   /** Clicks a button of a message's toolbar, and then items of its menu. */

@@ -10,11 +10,13 @@ import { avatar, problemBox } from '../ui/parts';
 import { field, form } from './form';
 import type { SignedIn } from './identity';
 import type { Page } from './pages';
+import { confirmSignOut } from './signout';
 
 export function mine(app: App): Page {
   const { account } = app;
   const user = account.state.user!;
-  const out = h('button', { class: 'button', type: 'button', data: { action: 'sign-out' }, on: { click: () => void account.do.signOut() } }, t('account.signOut'));
+  const signOut = async (): Promise<void> => { if (await confirmSignOut(account)) await account.do.signOut(); };
+  const out = h('button', { class: 'button', type: 'button', data: { action: 'sign-out' }, on: { click: () => void signOut() } }, t('account.signOut'));
   const head = h('header', { class: 'mine-head' }, avatar(user.name), h('div', {}, h('h1', {}, raw(user.name)), h('p', { class: 'help' }, raw(user.email))), out);
   const devices = deviceList(app);
   const element = h('div', { class: 'mine' }, head, devices.element,
@@ -57,7 +59,7 @@ function deviceList(app: App): { element: HTMLElement; load(): Promise<void> } {
       h('button', { class: `button small ${kind}`, type: 'button', data: { action }, on: { click } }, t(key));
     if (text === null) return all.replaceChildren(button('account.everywhere', '', 'everywhere', () => asks(t('account.everywhere.ask'))));
     const no = button('people.remove.no', '', 'no', () => asks(null));
-    const yes = button('account.everywhere.yes', 'danger', 'everywhere-confirm', () => void attempt(() => app.account.do.signOutEverywhere())());
+    const yes = button('account.everywhere.yes', 'danger', 'everywhere-confirm', () => void attempt(async () => { if (await confirmSignOut(app.account)) await app.account.do.signOutEverywhere(); })());
     all.replaceChildren(h('div', { class: 'confirm', role: 'alertdialog', label: t('account.everywhere') }, h('p', {}, text), h('div', { class: 'row end' }, no, yes)));
     no.focus();
   };

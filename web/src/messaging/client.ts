@@ -5,10 +5,13 @@ import { Failure, failureOf } from '../api';
 import { Activity } from './activity';
 import type { Backend } from './backend';
 import { Directory } from './directory';
+import { Exporter } from './export';
+import type { ExportProgress } from './export';
 import { Follower } from './follower';
 import { checkContent } from './message';
 import type { Content, Message } from './message';
 import { Outbox } from './outbox';
+import { Push } from './push';
 import { searchMessages } from './search';
 import type { SearchQuery, SearchResults } from './search';
 import { ServiceChannel } from './servicechannel';
@@ -59,6 +62,8 @@ export class MessagingClient {
   readonly outbox: Outbox;
   /** Typing and presence. */
   readonly activity: Activity;
+  /** Web Push notifications on this device. */
+  readonly push: Push;
   /** @internal */
   readonly services: Services;
   private readonly socket: EventSocket;
@@ -76,6 +81,7 @@ export class MessagingClient {
     this.account = backend.account;
     this.services = { backend, transport: new Transport(backend), changed };
     this.channel = new ServiceChannel(this.services);
+    this.push = new Push(this.services.transport);
     this.directory = new Directory(this.services);
     this.outbox = new Outbox(backend.outbox, async (entry) => (await this.fetchSpace(entry.space)).submit(entry), changed);
     this.socket = new EventSocket(backend.origin, this.services.transport, {
@@ -151,6 +157,14 @@ export class MessagingClient {
   /** Searches the account's spaces. A new message can be found shortly after it is sent. */
   search(query: SearchQuery): Promise<SearchResults> {
     return searchMessages(this.channel, this.spaces, query);
+  }
+
+  /**
+   * Returns all the account's spaces and their files, decrypted, as a ZIP archive. It marks content that
+   * cannot be decrypted. If the stream fails, the archive is incomplete and cannot be opened.
+   */
+  export(progress?: (state: ExportProgress) => void): ReadableStream<Uint8Array<ArrayBuffer>> {
+    return new Exporter(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), progress);
   }
 
   /** Replaces the connection at once. Call it when the network has changed. */

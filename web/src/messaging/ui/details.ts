@@ -14,6 +14,7 @@ import type { Context, Part } from './context';
 import { confirmAction, maxTitleLength, openAddMembersDialog, visitDirect } from './dialogs';
 import { badgeAvatar, describeAffiliation, externalTag, isExternal, nameOf } from './names';
 import { canAskForNotifications } from './notifications';
+import { renewPush } from './pushsetup';
 
 const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
 const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;
@@ -27,7 +28,7 @@ export function details(context: Context, space: Space): Part {
   const options: [Notify, Text][] = [['all', m('notifyAll')], ['mentions', m('notifyMentions')], ['none', m('notifyNone')]];
   const showNotify = (value: Notify): void => { for (const radio of notify.querySelectorAll('input')) radio.checked = radio.value === value; };
   const notify = choice('notify', m('notify'), options, space.info.notify, (value) => void perform(context, space.setNotify(value)).then((done) => done || showNotify(space.info.notify)));
-  const allow = textButton(m('enableNotifications'), 'allow-notifications', () => void Notification.requestPermission().then(context.redraw));
+  const allow = textButton(m('enableNotifications'), 'allow-notifications', () => void Notification.requestPermission().then(context.redraw).then(() => renewPush(client)));
   const add = textButton(m('addMembers'), 'add-members', () => openAddMembersDialog(context, space));
   const members = h('ul', { class: 'msg-members' });
   const leave = textButton(m('leave'), 'leave-space', () => confirmAction(m('leaveTitle'), m('leaveText'), m('leave'), async () => {

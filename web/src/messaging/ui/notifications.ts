@@ -7,6 +7,8 @@ import type { Message } from '../message';
 import type { Space, SpaceInfo } from '../space';
 import { pathOfSpace } from './context';
 import { nameOf } from './names';
+import { findRegistration } from './pushsetup';
+import type { NotificationData } from './pushworker';
 
 /** Whether a space's unread messages count in the page title. */
 export function needsAttention({ unread, mentioned, notify }: SpaceInfo): boolean {
@@ -26,8 +28,12 @@ export async function notifyOfMessage(app: App, client: MessagingClient, space: 
   if (!('Notification' in window) || Notification.permission !== 'granted') return;
   try {
     if (!client.directory.get(message.sender)) await client.directory.lookUp(message.sender);
-    const path = pathOfSpace(space.id, message.thread);
-    const notification = new Notification(m('notification', { name: nameOf(client, message.sender) }), { tag: space.id });
+    const path = pathOfSpace(space.id, message.thread, message.sequence);
+    const title = m('notification', { name: nameOf(client, message.sender) });
+    const registration = await findRegistration();
+    // The service worker can see its own notifications only, and must not repeat this one.
+    if (registration?.active) return await registration.showNotification(title, { tag: space.id, data: { path, sequence: message.sequence } satisfies NotificationData });
+    const notification = new Notification(title, { tag: space.id });
     notification.onclick = () => {
       notification.close();
       if (app.state.screen === 'meeting') return void open(path, '_blank', 'noopener');

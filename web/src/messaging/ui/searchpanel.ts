@@ -57,6 +57,7 @@ export class SearchPanel implements Part {
     const hits = (results?.hits ?? []).filter(({ space, message }) => message.content && message.sequence > space.info.expired && client.getSpace(space.id));
     this.filters.update();
     setChildren(this.list, this.rows.sync(hits, (hit) => `${keyOf(hit)} ${hit.message.revision}`, (hit) => this.createRow(hit)).map((row) => row.element));
+    setAttribute(this.list, 'aria-busy', String(this.loading));
     setText(this.status, this.describeStatus(hits.length));
     setText(this.limited, results?.scope === 'loaded' ? m('searchLoadedOnly') : results?.incomplete ? m('searchIncomplete') : raw(''));
     this.more.hidden = !this.error && !results?.next;

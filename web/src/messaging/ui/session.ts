@@ -5,6 +5,7 @@ import type { App } from '../../app';
 import type { Backend } from '../backend';
 import { MessagingClient } from '../client';
 import { notifyOfMessage } from './notifications';
+import { followPush } from './pushsetup';
 
 const idleMs = 5 * 60_000;
 
@@ -31,6 +32,7 @@ async function startClient(app: App, device: string): Promise<MessagingClient> {
   const { signal } = ended;
   for (const type of ['online', 'offline']) addEventListener(type, () => client.reconnect(), { signal });
   reportPresence(client, signal);
+  followPush(app, client, signal);
   client.on('message', (space, message, isNew) => { if (isNew) void notifyOfMessage(app, client, space, message); });
   const closeIfSignedOut = (): void => {
     if (account.state.device === device) return;

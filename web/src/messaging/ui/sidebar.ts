@@ -16,6 +16,7 @@ import type { Context, Part } from './context';
 import { openDirectDialog, openGroupDialog, visitDirect } from './dialogs';
 import { badgeAvatar, externalTag, matchesQuery, titleOf } from './names';
 import { needsAttention } from './notifications';
+import { optionsMenu } from './options';
 import { searchPeople } from './peoplesearch';
 import { describePerson } from './suggestions';
 
@@ -37,7 +38,7 @@ export function sidebar(context: Context, selected: () => string, searchMessages
   const find = h('button', { class: 'msg-person msg-find-messages', type: 'button', data: { action: 'find-messages' }, on: { click: () => searchMessages(query.value) } }, icon('search'), findLabel);
   const results = h('div', { class: 'msg-spaces' }, spaces, peopleHead, people, find, status);
   const element = h('nav', { class: 'msg-sidebar', label: m('spaces') },
-    h('header', { class: 'msg-bar' }, home, h('h1', {}, m('title')), iconButton('search', m('searchMessages'), 'search-messages', () => searchMessages('')), create, createMenu),
+    h('header', { class: 'msg-bar' }, home, h('h1', {}, m('title')), iconButton('search', m('searchMessages'), 'search-messages', () => searchMessages('')), create, createMenu, ...optionsMenu(context)),
     h('div', { class: 'search' }, icon('search'), query), results, h('footer', {}, corner(app), languageChoice(app)));
   const rows = new PartCache<Part>();
   let searchStatus: Text | null = null;
