@@ -44,8 +44,9 @@ export interface SearchResults {
   /** Whether the query reached the service's work limit, so that matches may be missing. */
   readonly incomplete: boolean;
   /**
-   * `loaded`: the organization has not enabled search, so only the messages in this client's timelines
-   * were searched, without inflected forms.
+   * `loaded`: only the messages in this client's timelines were searched, without inflected forms, because
+   * the organization has not enabled search or another organization hosts the selected space.
+   * `all`: the index was searched, which covers the spaces that the own organization hosts.
    */
   readonly scope: 'all' | 'loaded';
 }
@@ -58,6 +59,7 @@ export async function searchMessages(channel: ServiceChannel, spaces: readonly S
   if (new TextEncoder().encode(text).length > maxQueryBytes) throw new Failure('too_large', `a query has at most ${maxQueryBytes} bytes`);
   if (!Number.isInteger(limit) || limit < 1 || limit > maxHits) throw new Failure('bad_request', `limit must be 1 to ${maxHits}`);
   if (query.before && Number.isNaN(new Date(query.before).getTime())) throw new Failure('bad_request', 'before is not a valid time');
+  if (spaces.some(({ id, info }) => id === query.space && info.host)) return searchLoaded(spaces, query, limit);
   try {
     // Asking first avoids a KMS resource for a channel that no service would read.
     if ((await channel.list()).includes('search')) return await searchIndex(channel, spaces, { ...query, limit });

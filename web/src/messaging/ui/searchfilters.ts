@@ -20,7 +20,7 @@ export interface SearchFilters extends Part {
 const labelled = (label: Text, control: HTMLElement, box: HTMLElement = control): HTMLElement => h('div', { class: 'field' }, h('label', { for: control.id }, label), box);
 
 function selectField(id: string, label: Text, any: Text): { element: HTMLElement; select: HTMLSelectElement; show(options: Option[]): void } {
-  const select = h('select', { id });
+  const select = h('select', { id, class: 'select' });
   const draw = onChange((encoded: string) => {
     const { value } = select;
     const options: Option[] = [['', any], ...JSON.parse(encoded) as Option[]];

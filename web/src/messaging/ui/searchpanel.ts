@@ -59,7 +59,7 @@ export class SearchPanel implements Part {
     setChildren(this.list, this.rows.sync(hits, (hit) => `${keyOf(hit)} ${hit.message.revision}`, (hit) => this.createRow(hit)).map((row) => row.element));
     setAttribute(this.list, 'aria-busy', String(this.loading));
     setText(this.status, this.describeStatus(hits.length));
-    setText(this.limited, results?.scope === 'loaded' ? m('searchLoadedOnly') : results?.incomplete ? m('searchIncomplete') : raw(''));
+    setText(this.limited, this.describeLimits());
     this.more.hidden = !this.error && !results?.next;
     setText(this.more, m(this.error ? 'retry' : 'searchMore'));
   }
@@ -67,6 +67,13 @@ export class SearchPanel implements Part {
   close(): void {
     this.query = null;
     this.stopFollowing();
+  }
+
+  private describeLimits(): Text {
+    const { results, query, context: { client } } = this;
+    const foreign = client.spaces.some(({ id, info }) => info.host && (!query?.space || id === query.space));
+    if (results?.scope === 'loaded') return m(foreign && query?.space ? 'searchForeignLoaded' : 'searchLoadedOnly');
+    return results?.incomplete ? m('searchIncomplete') : results && foreign ? m('searchForeignOmitted') : raw('');
   }
 
   private describeStatus(count: number): Text {
