@@ -2719,29 +2719,29 @@ var Gn = { randomBytes(e) {
 	constructor(e) {
 		super(e), this.name = "ValidationError";
 	}
-}, k = class extends Kn {
+}, qn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CodecError";
 	}
-}, qn = class extends Kn {
+}, Jn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "UsageError";
 	}
-}, Jn = class extends Kn {
+}, Yn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CryptoVerificationError";
 	}
-}, Yn = class extends Kn {
+}, Xn = class extends Kn {
 	constructor(e) {
 		super(e), this.name = "CryptoError";
 	}
-}, A = class extends Kn {
+}, k = class extends Kn {
 	constructor(e) {
 		super(`This error should never occur, if you see this please submit a bug report. Message: ${e}`), this.name = "InternalError";
 	}
 };
 // node_modules/ts-mls/dist/src/crypto/implementation/hpke.js
-async function Xn(e, t, n) {
+async function Zn(e, t, n) {
 	return {
 		async open(e, t, r, i, a) {
 			try {
@@ -2752,7 +2752,7 @@ async function Xn(e, t, n) {
 				}, D(r), a ? D(a) : /* @__PURE__ */ new ArrayBuffer());
 				return new Uint8Array(o);
 			} catch (e) {
-				throw new Yn(`${e}`);
+				throw new Xn(`${e}`);
 			}
 		},
 		async seal(e, t, r, i) {
@@ -2784,22 +2784,22 @@ async function Xn(e, t, n) {
 				});
 				return new Uint8Array(await o.export(D(t), i));
 			} catch (e) {
-				throw new Yn(`${e}`);
+				throw new Xn(`${e}`);
 			}
 		},
 		async importPrivateKey(t) {
 			try {
-				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Zn(t) : t;
+				let r = e.kem === "DHKEM-P521-HKDF-SHA512" ? Qn(t) : t;
 				return await n.kem.deserializePrivateKey(D(r));
 			} catch (e) {
-				throw new Yn(`${e}`);
+				throw new Xn(`${e}`);
 			}
 		},
 		async importPublicKey(e) {
 			try {
 				return await n.kem.deserializePublicKey(D(e));
 			} catch (e) {
-				throw new Yn(`${e}`);
+				throw new Xn(`${e}`);
 			}
 		},
 		async exportPublicKey(e) {
@@ -2815,7 +2815,7 @@ async function Xn(e, t, n) {
 			try {
 				return await t.decrypt(e, n, r || /* @__PURE__ */ new Uint8Array(), i);
 			} catch (e) {
-				throw new Yn(`${e}`);
+				throw new Xn(`${e}`);
 			}
 		},
 		async deriveKeyPair(e) {
@@ -2836,12 +2836,12 @@ async function Xn(e, t, n) {
 		nonceLength: n.aead.nonceSize
 	};
 }
-function Zn(e) {
+function Qn(e) {
 	let t = 66 - e.byteLength;
 	return Bn(new Uint8Array(t), e);
 }
 // src/e2ee/suite.ts
-var Qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $n = (e) => e, er = {
+var $n = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", er = (e) => e, tr = {
 	async keygen() {
 		let { publicKey: e, privateKey: t } = await crypto.subtle.generateKey("Ed25519", !0, ["sign", "verify"]);
 		return {
@@ -2850,64 +2850,64 @@ var Qn = "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519", $n = (e) => e, er = {
 		};
 	},
 	async sign(e, t) {
-		let n = await crypto.subtle.importKey("pkcs8", $n(e), "Ed25519", !1, ["sign"]);
-		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, $n(t)));
+		let n = await crypto.subtle.importKey("pkcs8", er(e), "Ed25519", !1, ["sign"]);
+		return new Uint8Array(await crypto.subtle.sign("Ed25519", n, er(t)));
 	},
 	async verify(e, t, n) {
-		let r = await crypto.subtle.importKey("raw", $n(e), "Ed25519", !1, ["verify"]);
-		return crypto.subtle.verify("Ed25519", r, $n(n), $n(t));
+		let r = await crypto.subtle.importKey("raw", er(e), "Ed25519", !1, ["verify"]);
+		return crypto.subtle.verify("Ed25519", r, er(n), er(t));
 	}
-}, tr = (e) => async (t, n, r, i) => {
-	let a = await crypto.subtle.importKey("raw", $n(t), "AES-GCM", !1, [e]), o = {
+}, nr = (e) => async (t, n, r, i) => {
+	let a = await crypto.subtle.importKey("raw", er(t), "AES-GCM", !1, [e]), o = {
 		name: "AES-GCM",
-		iv: $n(n),
-		additionalData: $n(r)
+		iv: er(n),
+		additionalData: er(r)
 	};
-	return new Uint8Array(await crypto.subtle[e](o, a, $n(i)));
-}, nr = {
-	encrypt: tr("encrypt"),
-	decrypt: tr("decrypt")
+	return new Uint8Array(await crypto.subtle[e](o, a, er(i)));
+}, rr = {
+	encrypt: nr("encrypt"),
+	decrypt: nr("decrypt")
 };
-async function rr() {
+async function ir() {
 	let e = new kn({
 		kem: new In(),
 		kdf: new jn(),
 		aead: new Qt()
 	});
 	return {
-		name: Qn,
+		name: $n,
 		kdf: Wn(new jn()),
 		hash: Hn(crypto.subtle, "SHA-256"),
-		hpke: await Xn({
+		hpke: await Zn({
 			kem: "DHKEM-X25519-HKDF-SHA256",
 			kdf: "HKDF-SHA256",
 			aead: "AES128GCM"
-		}, nr, e),
-		signature: er,
+		}, rr, e),
+		signature: tr,
 		rng: Gn
 	};
 }
 // src/e2ee/chatkeys.ts
-var ir = 16, ar = 12, or = 1024, sr = /* @__PURE__ */ new Uint8Array();
-async function cr(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ar));
-	return y(r, await nr.encrypt(e, r, t, n));
+var ar = 16, or = 12, sr = 1024, cr = /* @__PURE__ */ new Uint8Array();
+async function lr(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(or));
+	return y(r, await rr.encrypt(e, r, t, n));
 }
-var lr = class {
+var ur = class {
 	keys = /* @__PURE__ */ new Map();
 	add(e, t) {
-		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= or) return;
+		if (this.keys.has(e) || this.keys.set(e, t), this.keys.size <= sr) return;
 		let n = Math.min(...this.keys.keys());
 		this.keys.get(n)?.fill(0), this.keys.delete(n);
 	}
 	async wrap(e) {
-		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await cr(e, sr, t);
+		let t = y(...[...this.keys].flatMap(([e, t]) => [b(e, 4), t])), n = await lr(e, cr, t);
 		return t.fill(0), S(n);
 	}
 	async unwrap(e, t, n) {
-		let r = new Ge(C(t)), i = await nr.decrypt(e, r.take(ar), sr, r.take(r.left));
+		let r = new Ge(C(t)), i = await rr.decrypt(e, r.take(or), cr, r.take(r.left));
 		for (let e = new Ge(i); e.left > 0;) {
-			let [t, r] = [e.integer(4), e.take(ir)];
+			let [t, r] = [e.integer(4), e.take(ar)];
 			t < n && this.add(t, r);
 		}
 		i.fill(0);
@@ -2916,12 +2916,12 @@ var lr = class {
 		let r = this.keys.get(e);
 		if (!r) throw Error("e2ee: no chat key");
 		let i = b(e, 4);
-		return S(y(i, await cr(r, y(i, v(t)), v(JSON.stringify(n)))));
+		return S(y(i, await lr(r, y(i, v(t)), v(JSON.stringify(n)))));
 	}
 	async open(e, t) {
-		let n = new Ge(C(t)), r = n.integer(4), i = n.take(ar), a = this.keys.get(r);
+		let n = new Ge(C(t)), r = n.integer(4), i = n.take(or), a = this.keys.get(r);
 		return a ? {
-			fields: Qe(await nr.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
+			fields: Qe(await rr.decrypt(a, i, y(b(r, 4), v(e)), n.take(n.left))),
 			nonce: Ue(i)
 		} : null;
 	}
@@ -2929,7 +2929,7 @@ var lr = class {
 		for (let e of this.keys.values()) e.fill(0);
 		this.keys.clear();
 	}
-}, ur = 3e4, dr = class {
+}, dr = 3e4, fr = class {
 	self;
 	requestedUntil = -Infinity;
 	admitted = null;
@@ -2939,7 +2939,7 @@ var lr = class {
 	get isClaimed() {
 		return this.admitted !== null;
 	}
-	grant(e, t = ur) {
+	grant(e, t = dr) {
 		this.requestedUntil = e + t;
 	}
 	cancel() {
@@ -2951,7 +2951,7 @@ var lr = class {
 	admit(e, t) {
 		return e.connector?.admittedBy === this.self ? this.admitted?.participant === e.participant ? this.admitted.connector?.key === e.connector.key : t > this.requestedUntil ? !1 : (this.cancel(), this.admitted = e, !0) : !1;
 	}
-}, fr = 3, pr = 10, mr = 3, hr = 30, gr = class {
+}, pr = 3, mr = 10, hr = 3, gr = 30, _r = class {
 	history = [];
 	observe(e, t) {
 		let n = e.flatMap((e) => t(e.mid).map((t) => ({
@@ -2961,10 +2961,10 @@ var lr = class {
 		return this.history = [...this.history, n].slice(-30), n.flatMap((e) => {
 			let { participant: t, source: n } = e.owner, r = this.history.map((r) => r.find((r) => r.report.mid === e.report.mid && r.owner.participant === t && r.owner.source === n)), i = (e) => r.slice(-10).reduce((t, n) => t + (n?.report[e] ?? 0), 0), a = (e, t) => r.length >= e && r.slice(-e).every((e) => e !== void 0 && t(e));
 			return [
-				["tampered", e.report.forged > 0 && i("forged") >= fr],
-				["replayed", e.report.replayed > 0 && i("replayed") >= pr],
-				["swapped", a(mr, (t) => _r(t) && t.report.origin?.participant === e.report.origin?.participant)],
-				["undecryptable", a(hr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
+				["tampered", e.report.forged > 0 && i("forged") >= pr],
+				["replayed", e.report.replayed > 0 && i("replayed") >= mr],
+				["swapped", a(hr, (t) => vr(t) && t.report.origin?.participant === e.report.origin?.participant)],
+				["undecryptable", a(gr, ({ report: e, owner: t }) => t.connected && e.undecryptable > 0 && e.decrypted + e.plaintext === 0)]
 			].filter(([, e]) => e).map(([e]) => ({
 				kind: e,
 				participant: t
@@ -2972,23 +2972,23 @@ var lr = class {
 		});
 	}
 };
-function _r({ report: { origin: e }, owner: t }) {
+function vr({ report: { origin: e }, owner: t }) {
 	return e !== null && (e.participant !== t.participant || e.source !== t.source);
 }
 // src/account/device.ts
-var { subtle: vr } = crypto;
-async function yr() {
+var { subtle: yr } = crypto;
+async function br() {
 	try {
-		return await br(await vr.generateKey("Ed25519", !1, ["sign", "verify"]));
+		return await xr(await yr.generateKey("Ed25519", !1, ["sign", "verify"]));
 	} catch {
-		return br(await vr.generateKey({
+		return xr(await yr.generateKey({
 			name: "ECDSA",
 			namedCurve: "P-256"
 		}, !1, ["sign", "verify"]));
 	}
 }
-async function br({ privateKey: e, publicKey: t }) {
-	let { x: n = "", y: r = "" } = await vr.exportKey("jwk", t);
+async function xr({ privateKey: e, publicKey: t }) {
+	let { x: n = "", y: r = "" } = await yr.exportKey("jwk", t);
 	return {
 		key: e,
 		jwk: r ? {
@@ -3003,18 +3003,18 @@ async function br({ privateKey: e, publicKey: t }) {
 		}
 	};
 }
-async function xr({ key: e }, t) {
-	return new Uint8Array(await vr.sign(e.algorithm.name === "ECDSA" ? {
+async function Sr({ key: e }, t) {
+	return new Uint8Array(await yr.sign(e.algorithm.name === "ECDSA" ? {
 		name: "ECDSA",
 		hash: "SHA-256"
 	} : "Ed25519", e, t));
 }
-function Sr(e, t) {
-	return xr(e, y(v("sotto kms 1 client"), b(0, 1), t));
+function Cr(e, t) {
+	return Sr(e, y(v("sotto kms 1 client"), b(0, 1), t));
 }
-async function Cr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
+async function wr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) {
 	let o = {
-		jti: wr(),
+		jti: Tr(),
 		htm: t,
 		htu: n.replace(/[?#].*$/, ""),
 		iat: Math.floor(a / 1e3)
@@ -3025,44 +3025,44 @@ async function Cr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 		alg: e.jwk.kty === "EC" ? "ES256" : "EdDSA",
 		jwk: e.jwk
 	}, o].map((e) => S(v(JSON.stringify(e)))).join(".");
-	return `${s}.${S(await xr(e, v(s)))}`;
+	return `${s}.${S(await Sr(e, v(s)))}`;
 }
-function wr() {
+function Tr() {
 	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
 // src/account/attestation.ts
-var { subtle: Tr } = crypto, Er = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
-async function Dr(e, t, n) {
+var { subtle: Er } = crypto, Dr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
+async function Or(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await xr(e, Er(n)))
+		signature: S(await Sr(e, Dr(n)))
 	};
 }
-async function Or(e, t, n) {
+async function kr(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await kr(r, n), s = Ar(i);
+		let { attestation: r, key: i, signature: a } = e, o = await Ar(r, n), s = jr(i);
 		if (!o || o.jkt !== S(await We(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await Tr.importKey("jwk", s, c, !1, ["verify"]);
-		return await Tr.verify(c, l, C(a), Er(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await Er.importKey("jwk", s, c, !1, ["verify"]);
+		return await Er.verify(c, l, C(a), Dr(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function kr(e, t) {
+async function Ar(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await Tr.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await Tr.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+		let t = await Er.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await Er.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
-function Ar(e) {
+function jr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -3075,7 +3075,7 @@ function Ar(e) {
 	};
 }
 // src/e2ee/identities.ts
-var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
+var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 	service = null;
 	provider;
 	room;
@@ -3086,7 +3086,7 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Mr;
+	retryMs = Nr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -3132,7 +3132,7 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Pr);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Fr);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3141,7 +3141,7 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Mr;
+				this.retryMs = Nr;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -3152,14 +3152,14 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Nr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Pr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - jr), i = await Or(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await Or(t, e, r.keys));
+		let r = await this.issuerSince(n - Mr), i = await kr(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await kr(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -3178,13 +3178,13 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 		}
 		return this.issuer;
 	}
-}, Ir = 4096, j = class extends Error {
+}, Lr = 4096, A = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Lr = class {
+}, Rr = class {
 	mls;
 	room;
 	self;
@@ -3212,8 +3212,8 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 			pin: this.hooks.pin(),
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
-		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new j("handshake", "the task does not fit the group");
-		let n = zr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
+		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
+		let n = Br(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3230,18 +3230,18 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 		this.checkOrder(e);
 		let { pending: n } = this;
 		if (n && S(n.commit) === t) return this.pending = null, this.enter(e, n.next);
-		if (!this.entered) throw new j("handshake", "a commit arrived outside the group");
+		if (!this.entered) throw new A("handshake", "a commit arrived outside the group");
 		return this.enter(e, await this.entered.mls.process(C(t)));
 	}
 	async applyWelcome(e, t) {
-		if (this.checkOrder(e), !this.applicant) throw new j("handshake", "a Welcome arrived without a KeyPackage");
+		if (this.checkOrder(e), !this.applicant) throw new A("handshake", "a Welcome arrived without a KeyPackage");
 		return this.enter(e, await this.applicant.join(C(t)));
 	}
 	leave() {
 		this.entered?.mls.erase(), this.pending?.next.erase(), this.applicant = this.entered = this.pending = null;
 	}
 	checkOrder(e) {
-		if (e <= this.lastEpoch) throw new j("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
+		if (e <= this.lastEpoch) throw new A("rollback", `epoch ${e} does not follow epoch ${this.lastEpoch}`);
 	}
 	async isAcceptable({ participant: e, keyPackage: t }) {
 		try {
@@ -3257,37 +3257,37 @@ var jr = 6e4, Mr = 2e3, Nr = 6e4, Pr = 864e5, Fr = class {
 	}
 	enter(e, t) {
 		let { room: n, pin: r, epochOffset: i } = Ze(t.groupId);
-		if (s(r, this.hooks.pin())) throw new j("downgrade", "the group is weaker than the meeting requires");
-		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new j("handshake", "the group is of another room, policy or epoch");
+		if (s(r, this.hooks.pin())) throw new A("downgrade", "the group is weaker than the meeting requires");
+		if (this.checkOrder(i + t.epoch), n !== this.room || r !== this.hooks.pin() || e !== i + t.epoch) throw new A("handshake", "the group is of another room, policy or epoch");
 		let a = t.leaves.find((e) => this.isImpostor(e));
-		if (a) throw new j("impostor", "a participant has another signature key", nt(a.credential).name);
+		if (a) throw new A("impostor", "a participant has another signature key", nt(a.credential).name);
 		let o = {
 			number: e,
 			mls: t,
-			members: zr(t)
+			members: Br(t)
 		};
-		Rr(this.entered, o, r);
-		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new j("connector", "a connector names this client, which did not add it");
+		zr(this.entered, o, r);
+		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(nt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function Rr(e, { mls: t, members: n }, r) {
+function zr(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
-		if (r === "zero-trust") throw new j("downgrade", "a Zero-Trust group has a connector");
+		if (r === "zero-trust") throw new A("downgrade", "a Zero-Trust group has a connector");
 		let n = e?.members.get(t), s = n?.participant !== a || n.connector?.key !== o.key;
-		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new j("connector", "a connector commits, or was added by another member than its host");
+		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function zr({ leaves: e }) {
+function Br({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, rt(e)]));
-	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new j("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Ir)) throw new j("handshake", "the group is too large");
+	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
+	if (e.some((e) => e.index >= Lr)) throw new A("handshake", "the group is too large");
 	return t;
 }
-function Br(e, t, n, r) {
+function Vr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3314,14 +3314,14 @@ function Br(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var Vr = "sotto.v1", Hr = {
+var Hr = "sotto.v1", Ur = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Ur = {
+}, Wr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3331,7 +3331,7 @@ var Vr = "sotto.v1", Hr = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Wr = 4096, Gr = class {
+}, Gr = 4096, Kr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3388,7 +3388,7 @@ var Vr = "sotto.v1", Hr = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Hr.chatBytes) throw new i("too_large");
+		if (v(t).length > Ur.chatBytes) throw new i("too_large");
 		if ($e(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -3409,12 +3409,12 @@ var Vr = "sotto.v1", Hr = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Wr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Gr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: $e(o.slice(0, Hr.chatBytes))
+			text: $e(o.slice(0, Ur.chatBytes))
 		});
 	}
-}, Kr = 15e3, qr = class {
+}, qr = 15e3, Jr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3424,7 +3424,7 @@ var Vr = "sotto.v1", Hr = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > Kr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > qr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3442,12 +3442,12 @@ var Vr = "sotto.v1", Hr = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Kr : t - n <= Kr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= qr : t - n <= qr;
 	}
-}, Jr = {
+}, Yr = {
 	admit: 6e4,
 	dial: 18e4
-}, Yr = class {
+}, Xr = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	constructor(e) {
@@ -3455,7 +3455,7 @@ var Vr = "sotto.v1", Hr = {
 	}
 	grant(e, t, n) {
 		if (this.consents.has(e)) return;
-		let r = new dr(this.self);
+		let r = new fr(this.self);
 		r.grant(t, n), this.consents.set(e, r);
 	}
 	cancel(e) {
@@ -3467,7 +3467,7 @@ var Vr = "sotto.v1", Hr = {
 	admit(e, t) {
 		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
 	}
-}, Xr = class {
+}, Zr = class {
 	messages;
 	send;
 	state;
@@ -3533,7 +3533,7 @@ var Vr = "sotto.v1", Hr = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Zr = 5e3, Qr = 1e3, $r = class {
+}, Qr = 5e3, $r = 1e3, ei = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3552,7 +3552,7 @@ var Vr = "sotto.v1", Hr = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), Qr)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), $r)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3561,7 +3561,7 @@ var Vr = "sotto.v1", Hr = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Zr);
+		}, Qr);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3577,14 +3577,14 @@ var Vr = "sotto.v1", Hr = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, ei = 6e4, ti = 15e3, ni = 5e3, ri = 1e3, ii = [
+}, ti = 6e4, ni = 15e3, ri = 5e3, ii = 1e3, ai = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], ai = /* @__PURE__ */ new Uint8Array(), oi = (e) => e.exportSecret("sotto chat history 1", ai, 16), si = class {
+], oi = /* @__PURE__ */ new Uint8Array(), si = (e) => e.exportSecret("sotto chat history 1", oi, 16), ci = class {
 	frames;
 	text;
 	consent;
@@ -3594,9 +3594,9 @@ var Vr = "sotto.v1", Hr = {
 	membership;
 	transitions;
 	identities;
-	chatKeys = new lr();
-	rosterWatch = new qr();
-	frameWatch = new gr();
+	chatKeys = new ur();
+	rosterWatch = new Jr();
+	frameWatch = new _r();
 	rosterTimer;
 	queue = Promise.resolve();
 	state = null;
@@ -3605,10 +3605,10 @@ var Vr = "sotto.v1", Hr = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new dr(r), this.telephones = new Yr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new fr(r), this.telephones = new Xr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new $r(this.frames, () => this.publish()), this.identities = new Fr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Lr(e.mls, n, {
+		}), this.transitions = new ei(this.frames, () => this.publish()), this.identities = new Ir(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Rr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3624,16 +3624,16 @@ var Vr = "sotto.v1", Hr = {
 				name: e
 			})
 		});
-		let o = new Gr(this.chatKeys, {
+		let o = new Kr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Xr(o, a.request, () => t.get());
+		this.text = new Zr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), ri), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), ii), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3661,7 +3661,7 @@ var Vr = "sotto.v1", Hr = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ni);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ri);
 				return;
 		}
 	}
@@ -3692,7 +3692,7 @@ var Vr = "sotto.v1", Hr = {
 	}
 	enqueue(e) {
 		this.queue = this.queue.then(() => this.closed ? void 0 : e()).catch((e) => {
-			_("e2ee failed", String(e)), this.alarm(e instanceof j ? {
+			_("e2ee failed", String(e)), this.alarm(e instanceof A ? {
 				kind: e.kind,
 				name: e.member
 			} : {
@@ -3705,7 +3705,7 @@ var Vr = "sotto.v1", Hr = {
 		e.catch((e) => _("e2ee request refused", a(e).code));
 	}
 	async follow(e) {
-		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new j("rollback", `the state names epoch ${e.epoch}`);
+		if (await this.raisePin(l(e)), e.epoch < (this.state?.epoch ?? 0)) throw new A("rollback", `the state names epoch ${e.epoch}`);
 		(s(l(e), this.pin) || this.pin !== "" && e.fallback.length > 0) && this.alarm({
 			kind: "downgrade",
 			name: ""
@@ -3715,7 +3715,7 @@ var Vr = "sotto.v1", Hr = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: ci(e),
+			causes: li(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3737,10 +3737,10 @@ var Vr = "sotto.v1", Hr = {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await oi(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await si(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = ei;
+			let n = { ...a }, r = ti;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3756,19 +3756,19 @@ var Vr = "sotto.v1", Hr = {
 	}
 	async advance(e, t, n) {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
-			throw t instanceof j && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
+			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", ai, 16)), n && await this.chatKeys.unwrap(await oi(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", oi, 16)), n && await this.chatKeys.unwrap(await si(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", ai, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", oi, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Br(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Vr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3777,7 +3777,7 @@ var Vr = "sotto.v1", Hr = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + ti;
+		let t = performance.now() + ni;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3836,49 +3836,49 @@ var Vr = "sotto.v1", Hr = {
 		});
 	}
 };
-function ci({ fallback: e }) {
+function li({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: ii.find((t) => t === e?.kind) ?? "policy",
+		kind: ai.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var li = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", ui = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", li], { type: "text/javascript;charset=utf-8" });
-function di(e) {
+var ui = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", di = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ui], { type: "text/javascript;charset=utf-8" });
+function fi(e) {
 	let t;
 	try {
-		if (t = ui && (self.URL || self.webkitURL).createObjectURL(ui), !t) throw "";
+		if (t = di && (self.URL || self.webkitURL).createObjectURL(di), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(li), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ui), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var fi = 1e4, pi = { encodedInsertableStreams: !0 };
-function mi(e) {
-	return new gi(e);
+var pi = 1e4, mi = { encodedInsertableStreams: !0 };
+function hi(e) {
+	return new _i(e);
 }
-async function hi() {
+async function gi() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new di();
+		e = new fi();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), fi), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), pi), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var gi = class {
+var _i = class {
 	hooks;
-	worker = new di();
+	worker = new fi();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3937,18 +3937,18 @@ var gi = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && _i(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && vi(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function _i(e) {
+async function vi(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
 // node_modules/ts-mls/dist/src/codec/tlsDecoder.js
-function M(e, t) {
+function j(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3957,7 +3957,7 @@ function M(e, t) {
 		}
 	};
 }
-function N(e, t) {
+function M(e, t) {
 	return (n, r) => {
 		let i = e.reduce((e, t) => {
 			if (!e) return;
@@ -3977,7 +3977,7 @@ function N(e, t) {
 		if (i) return [t(...i.values), i.totalLength];
 	};
 }
-function P(e, t) {
+function N(e, t) {
 	return (n, r) => {
 		let i = e(n, r);
 		if (i !== void 0) {
@@ -3986,13 +3986,13 @@ function P(e, t) {
 		}
 	};
 }
-function F(e, t) {
-	return yi(e, t, (e, t) => t);
+function P(e, t) {
+	return bi(e, t, (e, t) => t);
 }
-function vi(e, t) {
+function yi(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function yi(e, t, n) {
+function bi(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -4004,23 +4004,23 @@ function yi(e, t, n) {
 		}
 	};
 }
-function bi(e) {
+function xi(e) {
 	return () => [e, 0];
 }
-function xi() {
+function Si() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
-function I(e) {
+function F(e) {
 	return (t) => {
 		let [n, r] = e(t), i = new ArrayBuffer(n);
 		return r(0, i), new Uint8Array(i);
 	};
 }
-function L(e, t) {
+function I(e, t) {
 	return (n) => e(t(n));
 }
-function R(e, t) {
+function L(e, t) {
 	return (n) => {
 		let r = t(n), i = 0, a = (e, t) => {};
 		for (let t = 0; t < e.length; t++) {
@@ -4032,48 +4032,48 @@ function R(e, t) {
 		return [i, a];
 	};
 }
-function Si(e) {
-	return (t) => R(e, (e) => e)(t);
+function Ci(e) {
+	return (t) => L(e, (e) => e)(t);
 }
-var Ci = [0, () => {}], wi = (e) => [1, (t, n) => {
+var wi = [0, () => {}], Ti = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Ti = (e, t) => {
+}], Ei = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Ei = (e) => [2, (t, n) => {
+}, Di = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Di = (e, t) => {
+}], Oi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
 	} catch {
 		return;
 	}
-}, z = (e) => [4, (t, n) => {
+}, R = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], Oi = (e, t) => {
+}], ki = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, ki = (e) => [8, (t, n) => {
+}, Ai = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], Ai = (e, t) => {
+}], ji = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
 	} catch {
 		return;
 	}
-}, B = (e) => {
-	let [t, n] = ji(e.length);
+}, z = (e) => {
+	let [t, n] = Mi(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function ji(e) {
+function Mi(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -4085,38 +4085,38 @@ function ji(e) {
 		let r = new DataView(n);
 		r.setUint8(t, e >> 24 & 63 | 128), r.setUint8(t + 1, e >> 16 & 255), r.setUint8(t + 2, e >> 8 & 255), r.setUint8(t + 3, e & 255);
 	}];
-	throw new k("Length too large to encode (max is 2^30 - 1)");
+	throw new qn("Length too large to encode (max is 2^30 - 1)");
 }
-function Mi(e, t = 0) {
-	if (t >= e.length) throw new k("Offset beyond buffer");
+function Ni(e, t = 0) {
+	if (t >= e.length) throw new qn("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
 		length: n & 63,
 		lengthFieldSize: 1
 	};
 	if (r === 1) {
-		if (t + 2 > e.length) throw new k("Incomplete 2-byte length");
+		if (t + 2 > e.length) throw new qn("Incomplete 2-byte length");
 		return {
 			length: (n & 63) << 8 | e[t + 1],
 			lengthFieldSize: 2
 		};
 	}
 	if (r === 2) {
-		if (t + 4 > e.length) throw new k("Incomplete 4-byte length");
+		if (t + 4 > e.length) throw new qn("Incomplete 4-byte length");
 		return {
 			length: (n & 63) << 24 | e[t + 1] << 16 | e[t + 2] << 8 | e[t + 3],
 			lengthFieldSize: 4
 		};
 	}
-	throw new k("8-byte length not supported in this implementation");
+	throw new qn("8-byte length not supported in this implementation");
 }
-var V = (e, t) => {
-	if (t >= e.length) throw new k("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Mi(e, t), i = r + n;
-	if (t + i > e.length) throw new k("Data length exceeds buffer");
+var B = (e, t) => {
+	if (t >= e.length) throw new qn("Offset beyond buffer");
+	let { length: n, lengthFieldSize: r } = Ni(e, t), i = r + n;
+	if (t + i > e.length) throw new qn("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
-function H(e) {
+function V(e) {
 	return (t) => {
 		let n = 0, r = (e, t) => {};
 		for (let i = 0; i < t.length; i++) {
@@ -4125,15 +4125,15 @@ function H(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = ji(n);
+		let [i, a] = Mi(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
 	};
 }
-function U(e) {
+function H(e) {
 	return (t, n) => {
-		let r = V(t, n);
+		let r = B(t, n);
 		if (r === void 0) return;
 		let [i, a] = r, o = 0, s = [];
 		for (; o < i.length;) {
@@ -4145,42 +4145,42 @@ function U(e) {
 		return [s, a];
 	};
 }
-function Ni(e) {
-	return R([H(R([L(B, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
-}
 function Pi(e) {
-	return M(U(N([M(V, Rn), e], (e, t) => [e, t])), (e) => {
+	return L([V(L([I(z, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
+}
+function Fi(e) {
+	return j(H(M([j(B, Rn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
-}
-function Fi(e, t) {
-	return L(H(R([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
 function Ii(e, t) {
-	return M(U(N([e, t], (e, t) => [e, t])), (e) => {
+	return I(V(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
+}
+function Li(e, t) {
+	return j(H(M([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Li(e) {
-	return L(H(R([ki, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function Ri(e) {
-	return M(U(N([Ai, e], (e, t) => [e, t])), (e) => new Map(e));
+	return I(V(L([Ai, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function zi(e) {
+	return j(H(M([ji, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function zi(e, t, n) {
-	return n.digest(Bi(e, t));
+function Bi(e, t, n) {
+	return n.digest(Vi(e, t));
 }
-function Bi(e, t) {
+function Vi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return I(Si([B, B]))([n, t]);
+	return F(Ci([z, z]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Vi(e) {
+function Hi(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4193,9 +4193,9 @@ function Vi(e) {
 		}];
 	};
 }
-function Hi(e) {
+function Ui(e) {
 	return (t, n) => {
-		if (Ti(t, n)?.[0] == 1) {
+		if (Ei(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4203,29 +4203,29 @@ function Hi(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Ui(e) {
-	return (t) => Object.values(e).includes(t) ? Wi(e)[t] : void 0;
-}
 function Wi(e) {
+	return (t) => Object.values(e).includes(t) ? Gi(e)[t] : void 0;
+}
+function Gi(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Gi(e) {
+function Ki(e) {
 	return (t) => {
-		let n = Ui(e)(t);
+		let n = Wi(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function Ki(e) {
+function qi(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var qi = {
+var Ji = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4245,225 +4245,225 @@ var qi = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Ji = L(Ei, Ki(qi)), Yi = P(Di, Gi(qi)), Xi = {
+}, Yi = I(Di, qi(Ji)), Xi = N(Oi, Ki(Ji)), Zi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Zi = L(Ei, (e) => Xi[e]), Qi = P(Di, Ui(Xi));
+}, Qi = I(Di, (e) => Zi[e]), $i = N(Oi, Wi(Zi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
-function W(e, t) {
+function U(e, t) {
 	if (e.length !== t.length) return !1;
 	let n = 0;
 	for (let r = 0; r < e.length; r++) n |= e[r] ^ t[r];
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var $i = (e) => typeof e == "number" ? Ei(e) : Zi(e), ea = vi(Qi, Di), ta = R([$i, B], (e) => [e.extensionType, e.extensionData]), na = N([ea, V], (e, t) => ({
+var ea = (e) => typeof e == "number" ? Di(e) : Qi(e), ta = yi($i, Oi), na = L([ea, z], (e) => [e.extensionType, e.extensionData]), ra = M([ta, B], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function ra(e, t) {
-	return e.extensionType === t.extensionType && W(e.extensionData, t.extensionData);
-}
 function ia(e, t) {
-	return e.length === t.length && e.every((e, n) => ra(e, t[n]));
+	return e.extensionType === t.extensionType && U(e.extensionData, t.extensionData);
 }
 function aa(e, t) {
-	return e.filter((e) => !oa(e.extensionType)).every((e) => t.extensions.includes(sa(e.extensionType)));
+	return e.length === t.length && e.every((e, n) => ia(e, t[n]));
 }
-function oa(e) {
-	return typeof e != "number";
+function oa(e, t) {
+	return e.filter((e) => !sa(e.extensionType)).every((e) => t.extensions.includes(ca(e.extensionType)));
 }
 function sa(e) {
-	return typeof e == "number" ? e : Xi[e];
+	return typeof e != "number";
+}
+function ca(e) {
+	return typeof e == "number" ? e : Zi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function ca(e, t, n, r) {
-	return r.sign(e, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function la(e, t, n, r) {
+	return r.sign(e, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function la(e, t, n, r, i) {
-	return i.verify(e, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function ua(e, t, n, r, i) {
+	return i.verify(e, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var ua = { mls10: 1 }, da = L(Ei, (e) => ua[e]), fa = P(Di, Ui(ua)), pa = {
+var da = { mls10: 1 }, fa = I(Di, (e) => da[e]), pa = N(Oi, Wi(da)), ma = {
 	basic: 1,
 	x509: 2
-}, ma = L(Ei, Ki(pa)), ha = P(Di, Gi(pa)), ga = R([
-	H(da),
-	H(Ji),
-	H(Ei),
-	H(Ei),
-	H(ma)
+}, ha = I(Di, qi(ma)), ga = N(Oi, Ki(ma)), _a = L([
+	V(fa),
+	V(Yi),
+	V(Di),
+	V(Di),
+	V(ha)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), _a = N([
-	U(fa),
-	U(Yi),
-	U(Di),
-	U(Di),
-	U(ha)
+]), va = M([
+	H(pa),
+	H(Xi),
+	H(Oi),
+	H(Oi),
+	H(ga)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), va = R([ma, B], (e) => [e.credentialType, e.identity]), ya = R([ma, H(B)], (e) => [e.credentialType, e.certificates]), ba = R([ma, B], (e) => [e.credentialType, e.data]), xa = (e) => {
+})), ya = L([ha, z], (e) => [e.credentialType, e.identity]), ba = L([ha, V(z)], (e) => [e.credentialType, e.certificates]), xa = L([ha, z], (e) => [e.credentialType, e.data]), Sa = (e) => {
 	switch (e.credentialType) {
-		case "basic": return va(e);
-		case "x509": return ya(e);
-		default: return ba(e);
+		case "basic": return ya(e);
+		case "x509": return ba(e);
+		default: return xa(e);
 	}
-}, Sa = M(V, (e) => ({
+}, Ca = j(B, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), Ca = M(U(V), (e) => ({
+})), wa = j(H(B), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), wa = F(ha, (e) => {
+})), Ta = P(ga, (e) => {
 	switch (e) {
-		case "basic": return Sa;
-		case "x509": return Ca;
+		case "basic": return Ca;
+		case "x509": return wa;
 	}
-}), Ta = {
+}), Ea = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Ea = L(wi, (e) => Ta[e]), Da = P(Ti, Ui(Ta)), Oa = R([ki, ki], (e) => [e.notBefore, e.notAfter]), ka = N([Ai, Ai], (e, t) => ({
+}, Da = I(Ti, (e) => Ea[e]), Oa = N(Ei, Wi(Ea)), ka = L([Ai, Ai], (e) => [e.notBefore, e.notAfter]), Aa = M([ji, ji], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), Aa = {
+})), ja = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, ja = R([
-	B,
-	B,
-	xa,
-	ga
+}, Ma = L([
+	z,
+	z,
+	Sa,
+	_a
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Ma = N([
-	V,
-	V,
-	wa,
-	_a
+]), Na = M([
+	B,
+	B,
+	Ta,
+	va
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Na = R([
-	Ea,
-	Oa,
-	H(ta)
+})), Pa = L([
+	Da,
+	ka,
+	V(na)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Pa = R([Ea, H(ta)], (e) => [e.leafNodeSource, e.extensions]), Fa = R([
-	Ea,
-	B,
-	H(ta)
+]), Fa = L([Da, V(na)], (e) => [e.leafNodeSource, e.extensions]), Ia = L([
+	Da,
+	z,
+	V(na)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), Ia = (e) => {
+]), La = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Na(e);
-		case "update": return Pa(e);
-		case "commit": return Fa(e);
+		case "key_package": return Pa(e);
+		case "update": return Fa(e);
+		case "commit": return Ia(e);
 	}
-}, La = N([ka, U(na)], (e, t) => ({
+}, Ra = M([Aa, H(ra)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), Ra = M(U(na), (e) => ({
+})), za = j(H(ra), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), za = N([V, U(na)], (e, t) => ({
+})), Ba = M([B, H(ra)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Ba = F(Da, (e) => {
+})), Va = P(Oa, (e) => {
 	switch (e) {
-		case "key_package": return La;
-		case "update": return Ra;
-		case "commit": return za;
+		case "key_package": return Ra;
+		case "update": return za;
+		case "commit": return Ba;
 	}
-}), Va = R([
-	Pa,
-	B,
-	z
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Ha = R([
+}), Ha = L([
 	Fa,
-	B,
-	z
+	z,
+	R
 ], (e) => [
 	e,
 	e.groupId,
 	e.leafIndex
-]), Ua = (e) => {
+]), Ua = L([
+	Ia,
+	z,
+	R
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Wa = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Na(e);
-		case "update": return Va(e);
-		case "commit": return Ha(e);
+		case "key_package": return Pa(e);
+		case "update": return Ha(e);
+		case "commit": return Ua(e);
 	}
-}, Wa = N([
-	Ra,
-	V,
-	Oi
+}, Ga = M([
+	za,
+	B,
+	ki
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ga = N([
-	za,
-	V,
-	Oi
+})), Ka = M([
+	Ba,
+	B,
+	ki
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-F(Da, (e) => {
+P(Oa, (e) => {
 	switch (e) {
-		case "key_package": return La;
-		case "update": return Wa;
-		case "commit": return Ga;
+		case "key_package": return Ra;
+		case "update": return Ga;
+		case "commit": return Ka;
 	}
 });
-var Ka = R([ja, Ua], (e) => [e, e]), qa = R([
-	ja,
-	Ia,
-	B
+var qa = L([Ma, Wa], (e) => [e, e]), Ja = L([
+	Ma,
+	La,
+	z
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Ja = N([
-	Ma,
-	Ba,
-	V
+]), Ya = M([
+	Na,
+	Va,
+	B
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Ya = P(Ja, (e) => e.leafNodeSource === "key_package" ? e : void 0), Xa = P(Ja, (e) => e.leafNodeSource === "commit" ? e : void 0), Za = P(Ja, (e) => e.leafNodeSource === "update" ? e : void 0);
-function Qa(e, t, n) {
+})), Xa = N(Ya, (e) => e.leafNodeSource === "key_package" ? e : void 0), Za = N(Ya, (e) => e.leafNodeSource === "commit" ? e : void 0), Qa = N(Ya, (e) => e.leafNodeSource === "update" ? e : void 0);
+function $a(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4483,66 +4483,66 @@ function Qa(e, t, n) {
 		};
 	}
 }
-async function $a(e, t, n) {
-	return {
-		...e,
-		signature: await ca(t, "LeafNodeTBS", I(Ka)(e), n)
-	};
-}
 async function eo(e, t, n) {
 	return {
 		...e,
-		signature: await ca(t, "LeafNodeTBS", I(Ka)(e), n)
+		signature: await la(t, "LeafNodeTBS", F(qa)(e), n)
 	};
 }
-function to(e, t, n, r) {
-	return la(e.signaturePublicKey, "LeafNodeTBS", I(Ka)(Qa(e, t, n)), e.signature, r);
+async function to(e, t, n) {
+	return {
+		...e,
+		signature: await la(t, "LeafNodeTBS", F(qa)(e), n)
+	};
 }
-function no(e, t) {
-	return la(e.signaturePublicKey, "LeafNodeTBS", I(Ka)(e), e.signature, t);
+function no(e, t, n, r) {
+	return ua(e.signaturePublicKey, "LeafNodeTBS", F(qa)($a(e, t, n)), e.signature, r);
+}
+function ro(e, t) {
+	return ua(e.signaturePublicKey, "LeafNodeTBS", F(qa)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var ro = R([
-	da,
-	Ji,
-	B,
-	qa,
-	H(ta)
+var io = L([
+	fa,
+	Yi,
+	z,
+	Ja,
+	V(na)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), io = N([
-	fa,
-	Yi,
-	V,
-	Ya,
-	U(na)
+]), ao = M([
+	pa,
+	Xi,
+	B,
+	Xa,
+	H(ra)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), ao = R([ro, B], (e) => [e, e.signature]), oo = N([io, V], (e, t) => ({
+})), oo = L([io, z], (e) => [e, e.signature]), so = M([ao, B], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function so(e, t, n) {
+async function co(e, t, n) {
 	return {
 		...e,
-		signature: await ca(t, "KeyPackageTBS", I(ro)(e), n)
+		signature: await la(t, "KeyPackageTBS", F(io)(e), n)
 	};
 }
-async function co(e, t) {
-	return la(e.leafNode.signaturePublicKey, "KeyPackageTBS", I(ro)(e), e.signature, t);
+async function lo(e, t) {
+	return ua(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(io)(e), e.signature, t);
 }
-function lo(e, t) {
-	return zi("MLS 1.0 KeyPackage Reference", I(ao)(e), t);
+function uo(e, t) {
+	return Bi("MLS 1.0 KeyPackage Reference", F(oo)(e), t);
 }
-async function uo(e, t, n, r, i, a, o) {
+async function fo(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4557,98 +4557,98 @@ async function uo(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await so({
+		publicPackage: await co({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await eo(u, i.signKey, a.signature),
+			leafNode: await to(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function fo(e, t, n, r, i) {
-	return i.expand(e, I(Si([
-		Ei,
-		B,
-		B
+function po(e, t, n, r, i) {
+	return i.expand(e, F(Ci([
+		Di,
+		z,
+		z
 	]))([
 		r,
 		new TextEncoder().encode(`MLS 1.0 ${t}`),
 		n
 	]), r);
 }
-async function G(e, t, n) {
-	return fo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+async function W(e, t, n) {
+	return po(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function po(e, t, n, r, i) {
-	return fo(e, t, I(z)(n), r, i);
+async function mo(e, t, n, r, i) {
+	return po(e, t, F(R)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var mo = {
+var ho = {
 	external: 1,
 	resumption: 2
-}, ho = L(wi, (e) => mo[e]), go = P(Ti, Ui(mo)), _o = {
+}, go = I(Ti, (e) => ho[e]), _o = N(Ei, Wi(ho)), vo = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, vo = L(wi, (e) => _o[e]), yo = P(Ti, Ui(_o)), bo = R([ho, B], (e) => [e.psktype, e.pskId]), xo = R([
-	ho,
-	vo,
-	B,
-	ki
+}, yo = I(Ti, (e) => vo[e]), bo = N(Ei, Wi(vo)), xo = L([go, z], (e) => [e.psktype, e.pskId]), So = L([
+	go,
+	yo,
+	z,
+	Ai
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), So = N([
-	yo,
-	V,
-	Ai
+]), Co = M([
+	bo,
+	B,
+	ji
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), Co = (e) => {
+})), wo = (e) => {
 	switch (e.psktype) {
-		case "external": return bo(e);
-		case "resumption": return xo(e);
+		case "external": return xo(e);
+		case "resumption": return So(e);
 	}
-}, wo = F(go, (e) => {
+}, To = P(_o, (e) => {
 	switch (e) {
-		case "external": return M(V, (t) => ({
+		case "external": return j(B, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return M(So, (t) => ({
+		case "resumption": return j(Co, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), To = R([Co, B], (e) => [e, e.pskNonce]), Eo = N([wo, V], (e, t) => ({
+}), Eo = L([wo, z], (e) => [e, e.pskNonce]), Do = M([To, B], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Do = R([
-	To,
-	Ei,
-	Ei
+})), Oo = L([
+	Eo,
+	Di,
+	Di
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function Oo(e, t, n, r, i, a) {
+async function ko(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await fo(await a.kdf.extract(o, n), "derived psk", I(Do)({
+	return a.kdf.extract(await po(await a.kdf.extract(o, n), "derived psk", F(Oo)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var ko = {
+var Ao = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4656,111 +4656,111 @@ var ko = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, Ao = L(Ei, (e) => ko[e]), jo = P(Di, Ui(ko)), Mo = L(ao, (e) => e.keyPackage), No = M(oo, (e) => ({ keyPackage: e })), Po = L(qa, (e) => e.leafNode), Fo = M(Za, (e) => ({ leafNode: e })), Io = L(z, (e) => e.removed), Lo = M(Oi, (e) => ({ removed: e })), Ro = L(To, (e) => e.preSharedKeyId), zo = M(Eo, (e) => ({ preSharedKeyId: e })), Bo = R([
-	B,
-	da,
-	Ji,
-	H(ta)
+}, jo = I(Di, (e) => Ao[e]), Mo = N(Oi, Wi(Ao)), No = I(oo, (e) => e.keyPackage), Po = j(so, (e) => ({ keyPackage: e })), Fo = I(Ja, (e) => e.leafNode), Io = j(Qa, (e) => ({ leafNode: e })), Lo = I(R, (e) => e.removed), Ro = j(ki, (e) => ({ removed: e })), zo = I(Eo, (e) => e.preSharedKeyId), Bo = j(Do, (e) => ({ preSharedKeyId: e })), Vo = L([
+	z,
+	fa,
+	Yi,
+	V(na)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Vo = N([
-	V,
-	fa,
-	Yi,
-	U(na)
+]), Ho = M([
+	B,
+	pa,
+	Xi,
+	H(ra)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Ho = L(B, (e) => e.kemOutput), Uo = M(V, (e) => ({ kemOutput: e })), Wo = L(H(ta), (e) => e.extensions), Go = M(U(na), (e) => ({ extensions: e })), Ko = R([Ao, Mo], (e) => [e.proposalType, e.add]), qo = R([Ao, Po], (e) => [e.proposalType, e.update]), Jo = R([Ao, Io], (e) => [e.proposalType, e.remove]), Yo = R([Ao, Ro], (e) => [e.proposalType, e.psk]), Xo = R([Ao, Bo], (e) => [e.proposalType, e.reinit]), Zo = R([Ao, Ho], (e) => [e.proposalType, e.externalInit]), Qo = R([Ao, Wo], (e) => [e.proposalType, e.groupContextExtensions]), $o = R([Ei, B], (e) => [e.proposalType, e.proposalData]), es = (e) => {
+})), Uo = I(z, (e) => e.kemOutput), Wo = j(B, (e) => ({ kemOutput: e })), Go = I(V(na), (e) => e.extensions), Ko = j(H(ra), (e) => ({ extensions: e })), qo = L([jo, No], (e) => [e.proposalType, e.add]), Jo = L([jo, Fo], (e) => [e.proposalType, e.update]), Yo = L([jo, Lo], (e) => [e.proposalType, e.remove]), Xo = L([jo, zo], (e) => [e.proposalType, e.psk]), Zo = L([jo, Vo], (e) => [e.proposalType, e.reinit]), Qo = L([jo, Uo], (e) => [e.proposalType, e.externalInit]), $o = L([jo, Go], (e) => [e.proposalType, e.groupContextExtensions]), es = L([Di, z], (e) => [e.proposalType, e.proposalData]), ts = (e) => {
 	switch (e.proposalType) {
-		case "add": return Ko(e);
-		case "update": return qo(e);
-		case "remove": return Jo(e);
-		case "psk": return Yo(e);
-		case "reinit": return Xo(e);
-		case "external_init": return Zo(e);
-		case "group_context_extensions": return Qo(e);
-		default: return $o(e);
+		case "add": return qo(e);
+		case "update": return Jo(e);
+		case "remove": return Yo(e);
+		case "psk": return Xo(e);
+		case "reinit": return Zo(e);
+		case "external_init": return Qo(e);
+		case "group_context_extensions": return $o(e);
+		default: return es(e);
 	}
-}, ts = M(No, (e) => ({
+}, ns = j(Po, (e) => ({
 	proposalType: "add",
 	add: e
-})), ns = M(Fo, (e) => ({
+})), rs = j(Io, (e) => ({
 	proposalType: "update",
 	update: e
-})), rs = M(Lo, (e) => ({
+})), is = j(Ro, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), is = M(zo, (e) => ({
+})), as = j(Bo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), as = M(Vo, (e) => ({
+})), os = j(Ho, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), os = M(Uo, (e) => ({
+})), ss = j(Wo, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), ss = M(Go, (e) => ({
+})), cs = j(Ko, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function cs(e) {
-	return M(V, (t) => ({
+function ls(e) {
+	return j(B, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var ls = vi(F(jo, (e) => {
+var us = yi(P(Mo, (e) => {
 	switch (e) {
-		case "add": return ts;
-		case "update": return ns;
-		case "remove": return rs;
-		case "psk": return is;
-		case "reinit": return as;
-		case "external_init": return os;
-		case "group_context_extensions": return ss;
+		case "add": return ns;
+		case "update": return rs;
+		case "remove": return is;
+		case "psk": return as;
+		case "reinit": return os;
+		case "external_init": return ss;
+		case "group_context_extensions": return cs;
 	}
-}), F(Di, (e) => cs(e))), us = {
+}), P(Oi, (e) => ls(e))), ds = {
 	proposal: 1,
 	reference: 2
-}, ds = L(wi, (e) => us[e]), fs = P(Ti, Ui(us)), ps = R([ds, es], (e) => [e.proposalOrRefType, e.proposal]), ms = R([ds, B], (e) => [e.proposalOrRefType, e.reference]), hs = (e) => {
+}, fs = I(Ti, (e) => ds[e]), ps = N(Ei, Wi(ds)), ms = L([fs, ts], (e) => [e.proposalOrRefType, e.proposal]), hs = L([fs, z], (e) => [e.proposalOrRefType, e.reference]), gs = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return ps(e);
-		case "reference": return ms(e);
+		case "proposal": return ms(e);
+		case "reference": return hs(e);
 	}
-}, gs = F(fs, (e) => {
+}, _s = P(ps, (e) => {
 	switch (e) {
-		case "proposal": return M(ls, (t) => ({
+		case "proposal": return j(us, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
-		case "reference": return M(V, (t) => ({
+		case "reference": return j(B, (t) => ({
 			proposalOrRefType: e,
 			reference: t
 		}));
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function _s(e, t, n, r, i) {
-	return i.seal(e, r, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function vs(e, t, n, r, i) {
+	return i.seal(e, r, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function vs(e, t, n, r, i, a) {
-	return a.open(e, r, i, I(Si([B, B]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function ys(e, t, n, r, i, a) {
+	return a.open(e, r, i, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var ys = R([
-	da,
-	Ji,
-	B,
-	ki,
-	B,
-	B,
-	H(ta)
+var bs = L([
+	fa,
+	Yi,
+	z,
+	Ai,
+	z,
+	z,
+	V(na)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4769,14 +4769,14 @@ var ys = R([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), bs = N([
-	fa,
-	Yi,
-	V,
-	Ai,
-	V,
-	V,
-	U(na)
+]), xs = M([
+	pa,
+	Xi,
+	B,
+	ji,
+	B,
+	B,
+	H(ra)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4786,159 +4786,159 @@ var ys = R([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function xs(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return fo(await n.extract(t, i), "epoch", I(ys)(e), n.size, n);
-}
 async function Ss(e, t, n, r) {
-	return fo(await r.extract(t, n), "joiner", I(ys)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return po(await n.extract(t, i), "epoch", F(bs)(e), n.size, n);
+}
+async function Cs(e, t, n, r) {
+	return po(await r.extract(t, n), "joiner", F(bs)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var Cs = {
+var ws = {
 	leaf: 1,
 	parent: 2
-}, ws = L(wi, (e) => Cs[e]), Ts = P(Ti, Ui(Cs)), Es = R([
-	B,
-	B,
-	H(z)
+}, Ts = I(Ti, (e) => ws[e]), Es = N(Ei, Wi(ws)), Ds = L([
+	z,
+	z,
+	V(R)
 ], (e) => [
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Ds = N([
-	V,
-	V,
-	U(Oi)
+]), Os = M([
+	B,
+	B,
+	H(ki)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
 	unmergedLeaves: n
 }));
 // node_modules/ts-mls/dist/src/treemath.js
+function G(e) {
+	return e;
+}
 function K(e) {
 	return e;
 }
-function q(e) {
-	return e;
-}
-function Os(e) {
+function ks(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function ks(e) {
+function As(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function As(e) {
+function js(e) {
 	return e % 2 == 0;
 }
-function J(e) {
-	return K(e * 2);
-}
-function js(e) {
-	return q(e / 2);
-}
-function Y(e) {
-	return e == 0 ? 0 : (e - 1) / 2 + 1;
+function q(e) {
+	return G(e * 2);
 }
 function Ms(e) {
-	return e === 0 ? 0 : 2 * (e - 1) + 1;
+	return K(e / 2);
+}
+function J(e) {
+	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
 function Ns(e) {
-	return K((1 << Os(e)) - 1);
+	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
 function Ps(e) {
-	return Ns(Ms(e));
+	return G((1 << ks(e)) - 1);
 }
 function Fs(e) {
-	let t = ks(e);
-	if (t === 0) throw new A("leaf node has no children");
-	return K(e ^ 1 << t - 1);
+	return Ps(Ns(e));
 }
 function Is(e) {
-	let t = ks(e);
-	if (t === 0) throw new A("leaf node has no children");
-	return K(e ^ 3 << t - 1);
+	let t = As(e);
+	if (t === 0) throw new k("leaf node has no children");
+	return G(e ^ 1 << t - 1);
 }
-function Ls(e, t) {
-	if (e === Ps(t)) throw new A("root node has no parent");
-	let n = ks(e), r = e >> n + 1 & 1;
-	return K((e | 1 << n) ^ r << n + 1);
+function Ls(e) {
+	let t = As(e);
+	if (t === 0) throw new k("leaf node has no children");
+	return G(e ^ 3 << t - 1);
 }
 function Rs(e, t) {
-	let n = Ls(e, t);
-	return e < n ? Is(n) : Fs(n);
+	if (e === Fs(t)) throw new k("root node has no parent");
+	let n = As(e), r = e >> n + 1 & 1;
+	return G((e | 1 << n) ^ r << n + 1);
 }
 function zs(e, t) {
-	let n = Ps(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Ls(e, t), r.push(e);
-	return r;
+	let n = Rs(e, t);
+	return e < n ? Ls(n) : Is(n);
 }
 function Bs(e, t) {
-	if (e === Ps(t)) return [];
-	let n = zs(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => Rs(e, t));
+	let n = Fs(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = Rs(e, t), r.push(e);
+	return r;
 }
-function Vs(e, t, n) {
-	return zs(e, Y(n)).includes(t);
+function Vs(e, t) {
+	if (e === Fs(t)) return [];
+	let n = Bs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => zs(e, t));
+}
+function Hs(e, t, n) {
+	return Bs(e, J(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Hs = (e) => {
+var Us = (e) => {
 	switch (e.nodeType) {
-		case "parent": return R([ws, Es], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return R([ws, qa], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return L([Ts, Ds], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return L([Ts, Ja], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Us = F(Ts, (e) => {
+}, Ws = P(Es, (e) => {
 	switch (e) {
-		case "parent": return M(Ds, (t) => ({
+		case "parent": return j(Os, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return M(Ja, (t) => ({
+		case "leaf": return j(Ya, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Ws(e) {
+function Gs(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Gs(e) {
-	if (e[e.length - 1] === void 0) throw new A("The last node in the ratchet tree must be non-blank.");
-	let t = Ks(e.length), n = e.slice();
+function Ks(e) {
+	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
+	let t = qs(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function Ks(e) {
+function qs(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function qs(e) {
+function Js(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Js = L(H(Vi(Hs)), qs), Ys = M(U(Hi(Us)), Gs);
-function Xs(e) {
-	let t = e.findIndex((e, t) => e === void 0 && As(K(t)));
-	if (!(t < 0)) return K(t);
-}
+var Ys = I(V(Hi(Us)), Js), Xs = j(H(Ui(Ws)), Ks);
 function Zs(e) {
-	let t = Xs(e);
-	return t === void 0 ? K(e.length + 1) : t;
+	let t = e.findIndex((e, t) => e === void 0 && js(G(t)));
+	if (!(t < 0)) return G(t);
 }
-function Qs(e, t) {
-	let n = K(e.length + 1);
+function Qs(e) {
+	let t = Zs(e);
+	return t === void 0 ? G(e.length + 1) : t;
+}
+function $s(e, t) {
+	let n = G(e.length + 1);
 	return [[
 		...e,
 		void 0,
@@ -4949,10 +4949,10 @@ function Qs(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function $s(e, t) {
-	let n = Xs(e);
-	if (n === void 0) return Qs(e, t);
-	let r = js(n), i = zs(n, Y(e.length)), a = e.slice();
+function ec(e, t) {
+	let n = Zs(e);
+	if (n === void 0) return $s(e, t);
+	let r = Ms(n), i = Bs(n, J(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4971,53 +4971,53 @@ function $s(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function ec(e, t, n) {
-	let r = J(n), i = zs(r, Y(e.length)), a = e.slice();
+function tc(e, t, n) {
+	let r = q(n), i = Bs(r, J(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function tc(e, t) {
-	let n = J(t), r = zs(n, Y(e.length)), i = e.slice();
+function nc(e, t) {
+	let n = q(t), r = Bs(n, J(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, nc(i);
+	return i[n] = void 0, rc(i);
 }
-function nc(e) {
-	return Gs(qs(e));
-}
-function rc(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (As(t)) return [];
-		let n = Fs(t), r = Is(t), i = rc(e, n), a = rc(e, r);
-		return [...i, ...a];
-	}
-	return As(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => J(q(e)))];
+function rc(e) {
+	return Ks(Js(e));
 }
 function ic(e, t) {
-	let n = J(e), r = js(K(t.length)), i = Bs(n, r);
-	return zs(n, r).filter((e, n) => rc(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (js(t)) return [];
+		let n = Is(t), r = Ls(t), i = ic(e, n), a = ic(e, r);
+		return [...i, ...a];
+	}
+	return js(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => q(K(e)))];
 }
 function ac(e, t) {
-	let n = J(e), r = Y(t.length), i = Bs(n, r);
-	return zs(n, r).reduce((e, n, r) => {
-		let a = rc(t, i[r]);
+	let n = q(e), r = Ms(G(t.length)), i = Vs(n, r);
+	return Bs(n, r).filter((e, n) => ic(t, i[n]).length !== 0);
+}
+function oc(e, t) {
+	let n = q(e), r = J(t.length), i = Vs(n, r);
+	return Bs(n, r).reduce((e, n, r) => {
+		let a = ic(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function oc(e, t) {
+function sc(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
-		let e = K(t);
-		As(e) && r(js(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		let e = G(t);
+		js(e) && r(Ms(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -5025,133 +5025,133 @@ function oc(e, t) {
 			}
 		});
 	}
-	return nc(n);
+	return rc(n);
 }
-function sc(e, t, n) {
-	let r = Ps(Y(e.length)), i = J(t);
+function cc(e, t, n) {
+	let r = Fs(J(e.length)), i = q(t);
 	for (; i != r;) {
-		i = Ls(i, Y(e.length));
+		i = Rs(i, J(e.length));
 		let t = e[i];
 		if (t !== void 0) {
-			if (t.nodeType === "leaf") throw new A("Expected parent node");
+			if (t.nodeType === "leaf") throw new k("Expected parent node");
 			let e = n(i, t.parent);
 			if (e !== void 0) return [e, i];
 		}
 	}
 }
-function cc(e, t) {
-	return sc(e, js(t), (e, t) => e)?.[0] ?? Ps(Y(e.length));
-}
 function lc(e, t) {
+	return cc(e, Ms(t), (e, t) => e)?.[0] ?? Fs(J(e.length));
+}
+function uc(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (As(K(n)) && e !== void 0) {
-			if (e.nodeType === "parent") throw new A("Found parent node in leaf node position");
-			return W(I(qa)(e.leaf), I(qa)(t));
+		if (js(G(n)) && e !== void 0) {
+			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
+			return U(F(Ja)(e.leaf), F(Ja)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : js(K(n));
+	return n === -1 ? void 0 : Ms(G(n));
 }
-function uc(e, t) {
-	let n = e[J(t)];
+function dc(e, t) {
+	let n = e[q(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var dc = R([
-	ws,
-	z,
-	Vi(qa)
+var fc = L([
+	Ts,
+	R,
+	Hi(Ja)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), fc = N([Oi, Hi(Ja)], (e, t) => ({
+]), pc = M([ki, Ui(Ya)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), pc = R([
-	ws,
-	Vi(Es),
-	B,
-	B
+})), mc = L([
+	Ts,
+	Hi(Ds),
+	z,
+	z
 ], (e) => [
 	e.nodeType,
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), mc = N([
-	Hi(Ds),
-	V,
-	V
+]), hc = M([
+	Ui(Os),
+	B,
+	B
 ], (e, t, n) => ({
 	nodeType: "parent",
 	parentNode: e,
 	leftHash: t,
 	rightHash: n
 }));
-F(Ts, (e) => {
+P(Es, (e) => {
 	switch (e) {
-		case "leaf": return fc;
-		case "parent": return mc;
+		case "leaf": return pc;
+		case "parent": return hc;
 	}
 });
-async function hc(e, t) {
-	return gc(e, Ns(e.length), t);
+async function gc(e, t) {
+	return _c(e, Ps(e.length), t);
 }
-async function gc(e, t, n) {
-	if (As(t)) {
+async function _c(e, t, n) {
+	if (js(t)) {
 		let r = e[t];
-		if (r?.nodeType === "parent") throw new A("Somehow found parent node in leaf position");
-		let i = I(dc)({
+		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
+		let i = F(fc)({
 			nodeType: "leaf",
-			leafIndex: js(t),
+			leafIndex: Ms(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
 	}
 	{
 		let r = e[t];
-		if (r?.nodeType === "leaf") throw new A("Somehow found leaf node in parent position");
-		let i = await gc(e, Fs(t), n), a = await gc(e, Is(t), n), o = {
+		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
+		let i = await _c(e, Is(t), n), a = await _c(e, Ls(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(I(pc)(o));
+		return await n.digest(F(mc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var _c = R([
-	B,
-	B,
-	B
+var vc = L([
+	z,
+	z,
+	z
 ], (e) => [
 	e.encryptionKey,
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function vc(e, t) {
+function yc(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function yc(e, t) {
+async function bc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || vc(n, await bc(e, t));
+	return n.length === 0 || yc(n, await xc(e, t));
 }
-function bc(e, t) {
+function xc(e, t) {
 	return e.reduce(async (n, r, i) => {
-		let a = K(i);
-		if (!As(a) || r === void 0) return n;
-		let o = { ...await n }, s = Ps(Y(e.length));
+		let a = G(i);
+		if (!js(a) || r === void 0) return n;
+		let o = { ...await n }, s = Fs(J(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Sc(e, a, t);
-			if (i === void 0) throw new A("Reached root before completing parent hash coeverage");
-			let s = xc(n);
-			if (s !== void 0 && W(r, s)) {
+			let [r, i] = await Cc(e, a, t);
+			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
+			let s = Sc(n);
+			if (s !== void 0 && U(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
 					...o,
@@ -5163,41 +5163,41 @@ function bc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function xc(e) {
+function Sc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Sc(e, t, n) {
-	let r = Ps(Y(e.length));
+async function Cc(e, t, n) {
+	let r = Fs(J(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = cc(e, t), a = e[i];
+	let i = lc(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Is(i) : Fs(i);
-	if (a === void 0 || a.nodeType === "leaf") throw new A("Expected non-blank parent Node");
-	let s = await gc(oc(e, a.parent.unmergedLeaves), o, n), c = {
+	let o = t < i ? Ls(i) : Is(i);
+	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
+	let s = await _c(sc(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(I(_c)(c)), i];
+	return [await n.digest(F(vc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var Cc = R([B, B], (e) => [e.kemOutput, e.ciphertext]), wc = N([V, V], (e, t) => ({
+var wc = L([z, z], (e) => [e.kemOutput, e.ciphertext]), Tc = M([B, B], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Tc = R([B, H(Cc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Ec = N([V, U(wc)], (e, t) => ({
+})), Ec = L([z, V(wc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Dc = M([B, H(Tc)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Dc = R([qa, H(Tc)], (e) => [e.leafNode, e.nodes]), Oc = N([Xa, U(Ec)], (e, t) => ({
+})), Oc = L([Ja, V(Ec)], (e) => [e.leafNode, e.nodes]), kc = M([Za, H(Dc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function kc(e, t, n, r, i, a = []) {
-	let o = e[J(t)];
-	if (o === void 0 || o.nodeType === "parent") throw new A("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await G(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = ac(t, e), d = e.slice();
-	Nc(d, t);
-	let [f, p] = await Mc(u, s, t, d, i, new Set(a)), m = await jc(u, p, i), h = await Sc(m, J(t), i.hash), g = await $a({
+async function Ac(e, t, n, r, i, a = []) {
+	let o = e[q(t)];
+	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
+	let s = i.rng.randomBytes(i.kdf.size), c = await W(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = oc(t, e), d = e.slice();
+	Pc(d, t);
+	let [f, p] = await Nc(u, s, t, d, i, new Set(a)), m = await Mc(u, p, i), h = await Cc(m, q(t), i.hash), g = await eo({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5208,11 +5208,11 @@ async function kc(e, t, n, r, i, a = []) {
 		groupId: n.groupId,
 		leafIndex: t
 	}, r, i.signature);
-	m[J(t)] = {
+	m[q(t)] = {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await hc(m, i.hash), te = {
+	let ee = await gc(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -5221,17 +5221,17 @@ async function kc(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(Ac(e, m, te, i)))
+			nodes: await Promise.all(ne.map(jc(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function Ac(e, t, n, r) {
+function jc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Ws(t[i.nodeIndex]),
+		hpkePublicKey: Gs(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await _s(await r.hpke.importPublicKey(Ws(e[t])), "UpdatePathNode", I(ys)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await vs(await r.hpke.importPublicKey(Gs(e[t])), "UpdatePathNode", F(bs)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5239,10 +5239,10 @@ function Ac(e, t, n, r) {
 		}))
 	});
 }
-async function jc(e, t, n) {
+async function Mc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Sc(t, i, n.hash), o = t[i];
-		if (o === void 0 || o.nodeType === "leaf") throw new A("Expected non-blank parent node");
+		let { nodeIndex: i } = e[r], a = await Cc(t, i, n.hash), o = t[i];
+		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
 			parent: {
@@ -5253,9 +5253,9 @@ async function jc(e, t, n) {
 	}
 	return t;
 }
-async function Mc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Nc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
-		let [r, o] = await e, s = r[0], c = await G(s.secret, "path", i.kdf), l = await G(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
+		let [r, o] = await e, s = r[0], c = await W(s.secret, "path", i.kdf), l = await W(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5270,31 +5270,31 @@ async function Mc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		}, ...r], o];
 	}, Promise.resolve([[{
 		secret: t,
-		nodeIndex: J(n),
+		nodeIndex: q(n),
 		sendTo: []
 	}], r]));
 }
-function Nc(e, t) {
-	for (let n of zs(J(t), Y(e.length))) e[n] = void 0;
+function Pc(e, t) {
+	for (let n of Bs(q(t), J(e.length))) e[n] = void 0;
 }
-async function Pc(e, t, n, r, i = !1) {
+async function Fc(e, t, n, r, i = !1) {
 	if (!i) {
-		let r = e[J(t)];
-		if (r === void 0 || r.nodeType === "parent") throw new A("Leaf node not defined or is parent");
-		if (W(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
+		let r = e[q(t)];
+		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
+		if (U(r.leaf.hpkePublicKey, n.leafNode.hpkePublicKey)) throw new O("Public key in the LeafNode is the same as the committer's current leaf node");
 	}
-	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && W(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
+	if (n.nodes.some((t) => e.some((e) => e?.nodeType === "parent" && U(e.parent.hpkePublicKey, t.hpkePublicKey)))) throw new O("Public keys in the UpdatePath may not appear in a node of the new ratchet tree");
 	let a = e.slice();
-	a[J(t)] = {
+	a[q(t)] = {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = ic(t, e).reverse();
-	Nc(a, t);
+	let o = ac(t, e).reverse();
+	Pc(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Sc(a, t, r);
+		let n = await Cc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5304,17 +5304,17 @@ async function Pc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!W((await Sc(a, J(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!U((await Cc(a, q(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Fc(e, t, n) {
-	let r = ac(n, e);
-	for (let { nodeIndex: n } of r) if (Vs(J(t), n, e.length)) return n;
+function Ic(e, t, n) {
+	let r = oc(n, e);
+	for (let { nodeIndex: n } of r) if (Hs(q(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Ic(e, t, n, r) {
-	let i = ac(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Vs(J(t), a, e.length)) return {
+function Lc(e, t, n, r) {
+	let i = oc(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Hs(q(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -5322,51 +5322,51 @@ function Ic(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Lc = R([H(hs), Vi(Dc)], (e) => [e.proposals, e.path]), Rc = N([U(gs), Hi(Oc)], (e, t) => ({
+var Rc = L([V(gs), Hi(Oc)], (e) => [e.proposals, e.path]), zc = M([H(_s), Ui(kc)], (e, t) => ({
 	proposals: e,
 	path: t
-})), zc = {
+})), Bc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Bc = L(wi, (e) => zc[e]), Vc = P(Ti, Ui(zc)), Hc = {
+}, Vc = I(Ti, (e) => Bc[e]), Hc = N(Ei, Wi(Bc)), Uc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Uc = (e) => L(Ei, (e) => Hc[e])(e), Wc = P(Di, Ui(Hc)), Gc = {
+}, Wc = (e) => I(Di, (e) => Uc[e])(e), Gc = N(Oi, Wi(Uc)), Kc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, Kc = L(wi, (e) => Gc[e]), qc = P(Ti, Ui(Gc)), Jc = (e) => {
+}, qc = I(Ti, (e) => Kc[e]), Jc = N(Ei, Wi(Kc)), Yc = (e) => {
 	switch (e.senderType) {
-		case "member": return R([Kc, z], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return R([Kc, z], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return L([qc, R], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return L([qc, R], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return Kc(e.senderType);
+		case "new_member_commit": return qc(e.senderType);
 	}
-}, Yc = F(qc, (e) => {
+}, Xc = P(Jc, (e) => {
 	switch (e) {
-		case "member": return M(Oi, (t) => ({
+		case "member": return j(ki, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return M(Oi, (t) => ({
+		case "external": return j(ki, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
-		case "new_member_proposal": return M(() => [void 0, 0], () => ({ senderType: e }));
-		case "new_member_commit": return M(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_proposal": return j(() => [void 0, 0], () => ({ senderType: e }));
+		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Xc(e) {
+function Zc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Zc = R([
-	z,
-	z,
+var Qc = L([
+	R,
+	R,
 	(e) => [4, (t, n) => {
 		new Uint8Array(n, t, 4).set(e, 0);
 	}]
@@ -5374,50 +5374,50 @@ var Zc = R([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), Qc = R([
-	B,
-	ki,
-	Bc
+]), $c = L([
+	z,
+	Ai,
+	Vc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function $c(e, t) {
+function el(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function el(e, t, n) {
-	let r = $c(e, n), i = e.hpke.keyLength;
-	return await fo(t, "key", r, i, e.kdf);
-}
 async function tl(e, t, n) {
-	let r = $c(e, n), i = e.hpke.nonceLength;
-	return await fo(t, "nonce", r, i, e.kdf);
+	let r = el(e, n), i = e.hpke.keyLength;
+	return await po(t, "key", r, i, e.kdf);
+}
+async function nl(e, t, n) {
+	let r = el(e, n), i = e.hpke.nonceLength;
+	return await po(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var nl = R([Bc, B], (e) => [e.contentType, e.applicationData]), rl = R([Bc, es], (e) => [e.contentType, e.proposal]), il = R([Bc, Lc], (e) => [e.contentType, e.commit]), al = (e) => {
+var rl = L([Vc, z], (e) => [e.contentType, e.applicationData]), il = L([Vc, ts], (e) => [e.contentType, e.proposal]), al = L([Vc, Rc], (e) => [e.contentType, e.commit]), ol = (e) => {
 	switch (e.contentType) {
-		case "application": return nl(e);
-		case "proposal": return rl(e);
-		case "commit": return il(e);
+		case "application": return rl(e);
+		case "proposal": return il(e);
+		case "commit": return al(e);
 	}
-}, ol = M(V, (e) => ({
+}, sl = j(B, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), sl = M(ls, (e) => ({
+})), cl = j(us, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), cl = M(Rc, (e) => ({
+})), ll = j(zc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), ll = F(Vc, (e) => {
+})), ul = P(Hc, (e) => {
 	switch (e) {
-		case "application": return ol;
-		case "proposal": return sl;
-		case "commit": return cl;
+		case "application": return sl;
+		case "proposal": return cl;
+		case "commit": return ll;
 	}
 });
-function ul(e, t, n) {
+function dl(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5426,40 +5426,40 @@ function ul(e, t, n) {
 		context: n
 	};
 }
-var dl = R([
-	B,
-	ki,
-	Jc,
-	B,
-	al
+var fl = L([
+	z,
+	Ai,
+	Yc,
+	z,
+	ol
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), fl = N([
-	V,
-	Ai,
-	Yc,
-	V,
-	ll
+]), pl = M([
+	B,
+	ji,
+	Xc,
+	B,
+	ul
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), pl = R([
-	da,
-	Uc,
-	dl,
+})), ml = L([
+	fa,
+	Wc,
+	fl,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return ys(e.context);
+			case "new_member_commit": return bs(e.context);
 			case "external":
-			case "new_member_proposal": return Ci;
+			case "new_member_proposal": return wi;
 		}
 	}
 ], (e) => [
@@ -5467,42 +5467,42 @@ var dl = R([
 	e.wireformat,
 	e.content,
 	e
-]), ml = (e) => {
+]), hl = (e) => {
 	switch (e.contentType) {
-		case "commit": return hl(e);
+		case "commit": return gl(e);
 		case "application":
-		case "proposal": return Ci;
+		case "proposal": return wi;
 	}
-}, hl = L(B, (e) => e.confirmationTag), gl = R([B, ml], (e) => [e.signature, e]), _l = M(V, (e) => ({
+}, gl = I(z, (e) => e.confirmationTag), _l = L([z, hl], (e) => [e.signature, e]), vl = j(B, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function vl(e) {
+function yl(e) {
 	switch (e) {
-		case "commit": return N([V, _l], (e, t) => ({
+		case "commit": return M([B, vl], (e, t) => ({
 			signature: e,
 			...t
 		}));
 		case "application":
-		case "proposal": return M(V, (t) => ({
+		case "proposal": return j(B, (t) => ({
 			signature: t,
 			contentType: e
 		}));
 	}
 }
-async function yl(e, t, n, r, i, a) {
-	return la(e, "FramedContentTBS", I(pl)(ul(n, t, i)), r.signature, a);
-}
-function bl(e, t, n) {
-	return ca(e, "FramedContentTBS", I(pl)(t), n);
+async function bl(e, t, n, r, i, a) {
+	return ua(e, "FramedContentTBS", F(ml)(dl(n, t, i)), r.signature, a);
 }
 function xl(e, t, n) {
+	return la(e, "FramedContentTBS", F(ml)(t), n);
+}
+function Sl(e, t, n) {
 	return n.mac(e, t);
 }
-function Sl(e, t, n, r) {
+function Cl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function Cl(e, t, n, r, i, a, o) {
+async function wl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5516,107 +5516,107 @@ async function Cl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await bl(a, s, o);
+	}, c = await xl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var wl = R([
-	Uc,
-	dl,
-	gl
+var Tl = L([
+	Wc,
+	fl,
+	_l
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-F(fl, (e) => M(vl(e.contentType), (t) => ({
+P(pl, (e) => j(yl(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var Tl = R([pl, gl], (e) => [e.contentTbs, e.auth]);
-function El(e, t, n) {
-	return n.mac(e, I(Tl)(t));
+var El = L([ml, _l], (e) => [e.contentTbs, e.auth]);
+function Dl(e, t, n) {
+	return n.mac(e, F(El)(t));
 }
-function Dl(e, t, n, r) {
-	return r.verifyMac(e, n, I(Tl)(t));
+function Ol(e, t, n, r) {
+	return r.verifyMac(e, n, F(El)(t));
 }
-function Ol(e, t) {
-	return zi("MLS 1.0 Proposal Reference", I(wl)(e), t);
+function kl(e, t) {
+	return Bi("MLS 1.0 Proposal Reference", F(Tl)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var kl = R([
-	ys,
-	H(ta),
-	B,
-	z
+var Al = L([
+	bs,
+	V(na),
+	z,
+	R
 ], (e) => [
 	e.groupContext,
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), Al = N([
-	bs,
-	U(na),
-	V,
-	Oi
+]), jl = M([
+	xs,
+	H(ra),
+	B,
+	ki
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), jl = R([kl, B], (e) => [e, e.signature]), Ml = N([Al, V], (e, t) => ({
+})), Ml = L([Al, z], (e) => [e, e.signature]), Nl = M([jl, B], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Nl(e) {
+function Pl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Ys(t.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode RatchetTree");
+		let e = Xs(t.extensionData, 0);
+		if (e === void 0) throw new qn("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Pl(e, t, n) {
-	let r = await ca(t, "GroupInfoTBS", I(kl)(e), n);
+async function Fl(e, t, n) {
+	let r = await la(t, "GroupInfoTBS", F(Al)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Fl(e, t, n) {
-	return la(t, "GroupInfoTBS", I(kl)(e), e.signature, n);
+function Il(e, t, n) {
+	return ua(t, "GroupInfoTBS", F(Al)(e), e.signature, n);
 }
-async function Il(e, t, n, r) {
-	let i = await G(await xs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Ll(e, t, n, r) {
+	let i = await W(await Ss(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Ll(e, t, n) {
-	return G(await n.extract(e, t), "welcome", n);
+async function Rl(e, t, n) {
+	return W(await n.extract(e, t), "welcome", n);
 }
-async function Rl(e, t, n, r, i) {
-	return fo(await G(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function zl(e, t, n, r, i) {
+	return po(await W(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function zl(e, t, n, r) {
-	let i = await xs(n, e, r, t), a = await G(i, "encryption", r);
-	return [await Bl(i, r), a];
+async function Bl(e, t, n, r) {
+	let i = await Ss(n, e, r, t), a = await W(i, "encryption", r);
+	return [await Vl(i, r), a];
 }
-async function Bl(e, t) {
+async function Vl(e, t) {
 	return {
-		initSecret: await G(e, "init", t),
-		senderDataSecret: await G(e, "sender data", t),
-		exporterSecret: await G(e, "exporter", t),
-		externalSecret: await G(e, "external", t),
-		confirmationKey: await G(e, "confirm", t),
-		membershipKey: await G(e, "membership", t),
-		resumptionPsk: await G(e, "resumption", t),
-		epochAuthenticator: await G(e, "authentication", t)
+		initSecret: await W(e, "init", t),
+		senderDataSecret: await W(e, "sender data", t),
+		exporterSecret: await W(e, "exporter", t),
+		externalSecret: await W(e, "external", t),
+		confirmationKey: await W(e, "confirm", t),
+		membershipKey: await W(e, "membership", t),
+		resumptionPsk: await W(e, "resumption", t),
+		epochAuthenticator: await W(e, "authentication", t)
 	};
 }
-async function Vl(e, t, n, r, i) {
-	let a = await Ss(n, e, t, i), o = await Ll(a, r, i), [s, c] = await zl(a, r, n, i);
+async function Hl(e, t, n, r, i) {
+	let a = await Cs(n, e, t, i), o = await Rl(a, r, i), [s, c] = await Bl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5625,27 +5625,27 @@ async function Vl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Hl = R([
-	B,
+var Ul = L([
 	z,
-	Fi(z, B)
+	R,
+	Ii(R, z)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Ul = N([
-	V,
-	Oi,
-	Ii(Oi, V)
+]), Wl = M([
+	B,
+	ki,
+	Li(ki, B)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Wl = R([Hl, Hl], (e) => [e.handshake, e.application]), Gl = N([Ul, Ul], (e, t) => ({
+})), Gl = L([Ul, Ul], (e) => [e.handshake, e.application]), Kl = M([Wl, Wl], (e, t) => ({
 	handshake: e,
 	application: t
-})), Kl = H(Wl), ql = U(Gl);
-function Jl(e) {
+})), ql = V(Gl), Jl = H(Kl);
+function Yl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5654,54 +5654,54 @@ function Jl(e) {
 	}
 	return t;
 }
-function Yl(e, t, n) {
-	let r = Array(Ms(e)), i = Ps(e);
-	return r[i] = t, Zl(r, i, n);
+function Xl(e, t, n) {
+	let r = Array(Ns(e)), i = Fs(e);
+	return r[i] = t, Ql(r, i, n);
 }
-async function Xl(e, t, n) {
-	let r = await Yl(e, t, n);
+async function Zl(e, t, n) {
+	let r = await Xl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await ou(e, "application", n);
+		let t = await su(e, "application", n);
 		return {
-			handshake: await ou(e, "handshake", n),
+			handshake: await su(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Zl(e, t, n) {
-	if (As(t)) return e;
-	let r = Fs(t), i = Is(t), a = e[t];
-	if (a === void 0) throw new A("Bad node index for secret tree");
-	let o = await fo(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await fo(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Zl(await Zl(e, r, n), i, n);
-}
 async function Ql(e, t, n) {
-	return await po(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+	if (js(t)) return e;
+	let r = Is(t), i = Ls(t), a = e[t];
+	if (a === void 0) throw new k("Bad node index for secret tree");
+	let o = await po(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await po(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, Ql(await Ql(e, r, n), i, n);
 }
 async function $l(e, t, n) {
-	return await po(e, "key", t, n.hpke.keyLength, n.kdf);
+	return await mo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function eu(e, t, n, r) {
-	let i = await Ql(e, t, r);
+async function eu(e, t, n) {
+	return await mo(e, "key", t, n.hpke.keyLength, n.kdf);
+}
+async function tu(e, t, n, r) {
+	let i = await $l(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function tu(e, t, n, r) {
+async function nu(e, t, n, r) {
 	let i = e[t];
-	if (i === void 0) throw new A("Bad node index for secret tree");
-	return nu(i, t, au(i, n), r.rng.randomBytes(4), e, n, [], r);
+	if (i === void 0) throw new k("Bad node index for secret tree");
+	return ru(i, t, ou(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function nu(e, t, n, r, i, a, o, s) {
-	let c = await po(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function ru(e, t, n, r, i, a, o, s) {
+	let c = await mo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await ru(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await iu(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function ru(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await iu(n, r, i, c), f = o === "application" ? {
+async function iu(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await au(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5721,126 +5721,126 @@ async function ru(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function iu(e, t, n, r) {
-	let i = await $l(e, t, r);
+async function au(e, t, n, r) {
+	let i = await eu(e, t, r);
 	return {
-		nonce: await eu(e, t, n, r),
+		nonce: await tu(e, t, n, r),
 		key: i
 	};
 }
-function au(e, t) {
+function ou(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function ou(e, t, n) {
+async function su(e, t, n) {
 	return {
-		secret: await fo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await po(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var su = R([
-	Uc,
-	dl,
-	B
+var cu = L([
+	Wc,
+	fl,
+	z
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function cu(e, t, n) {
-	let [r, i] = su(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function lu(e, t, n) {
+	let [r, i] = cu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function lu(e, t, n) {
-	let [r, i] = B(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function uu(e, t, n) {
+	let [r, i] = z(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var uu = R([
-	B,
-	Vi(B),
-	H(To)
+var du = L([
+	z,
+	Hi(z),
+	V(Eo)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), du = N([
-	V,
-	Hi(V),
-	U(Eo)
+]), fu = M([
+	B,
+	Ui(B),
+	H(Do)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), fu = R([B, Cc], (e) => [e.newMember, e.encryptedGroupSecrets]), pu = N([V, wc], (e, t) => ({
+})), pu = L([z, wc], (e) => [e.newMember, e.encryptedGroupSecrets]), mu = M([B, Tc], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), mu = R([
-	Ji,
-	H(fu),
-	B
+})), hu = L([
+	Yi,
+	V(pu),
+	z
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), hu = N([
-	Yi,
-	U(pu),
-	V
+]), gu = M([
+	Xi,
+	H(mu),
+	B
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function gu(e, t) {
-	return fo(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function _u(e, t) {
-	return fo(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return po(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function vu(e, t, n) {
-	let r = await _u(t, n), i = await gu(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, I(jl)(e));
+function vu(e, t) {
+	return po(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function yu(e, t, n, r) {
-	let i = await Ll(t, n, r.kdf), a = await _u(i, r), o = await gu(i, r);
-	return Ml(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function yu(e, t, n) {
+	let r = await vu(t, n), i = await _u(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, F(Ml)(e));
 }
-function bu(e, t, n, r) {
-	return _s(e, "Welcome", t, I(uu)(n), r);
+async function bu(e, t, n, r) {
+	let i = await Rl(t, n, r.kdf), a = await vu(i, r), o = await _u(i, r);
+	return Nl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function xu(e, t, n, r) {
-	let i = n.secrets.find((e) => W(e.newMember, t));
+function xu(e, t, n, r) {
+	return vs(e, "Welcome", t, F(du)(n), r);
+}
+async function Su(e, t, n, r) {
+	let i = n.secrets.find((e) => U(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return du(await vs(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return fu(await ys(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Su(e) {
+function Cu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function Cu(e, t, n, r) {
-	let i = Ps(Y(e.length)), a = (await wu(e, t, n, r))[i];
-	if (a === void 0) throw new A("Could not find secret for root");
-	return G(a, "path", r);
-}
 async function wu(e, t, n, r) {
-	let i = Ps(Y(e.length)), a = t, o = { [t]: n };
+	let i = Fs(J(e.length)), a = (await Tu(e, t, n, r))[i];
+	if (a === void 0) throw new k("Could not find secret for root");
+	return W(a, "path", r);
+}
+async function Tu(e, t, n, r) {
+	let i = Fs(J(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = cc(e, a);
-		o[t] = e[t] === void 0 ? o[a] : await G(o[a], "path", r), a = t;
+		let t = lc(e, a);
+		o[t] = e[t] === void 0 ? o[a] : await W(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Fi(z, B), Ii(Oi, V);
-function Tu(e, t) {
+Ii(R, z), Li(ki, B);
+function Eu(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5849,18 +5849,18 @@ function Tu(e, t) {
 		}
 	};
 }
-function Eu(e, t) {
+function Du(e, t) {
 	return {
 		...e,
 		privateKeys: {
 			...e.privateKeys,
-			[J(q(e.leafIndex))]: t
+			[q(K(e.leafIndex))]: t
 		}
 	};
 }
-async function Du(e, t, n) {
+async function Ou(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
-		let r = await G(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
+		let r = await W(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
 	}));
 	return {
@@ -5869,12 +5869,12 @@ async function Du(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var Ou = R([es, Vi(z)], (e) => [e.proposal, e.senderLeafIndex]), ku = N([ls, Hi(Oi)], (e, t) => ({
+var ku = L([ts, Hi(R)], (e) => [e.proposal, e.senderLeafIndex]), Au = M([us, Ui(ki)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Ni(Ou), Pi(ku);
-function Au(e, t, n, r) {
+Pi(ku), Fi(Au);
+function ju(e, t, n, r) {
 	let i = Rn(e);
 	return {
 		...t,
@@ -5885,90 +5885,90 @@ function Au(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var ju = { findPsk(e) {} };
-async function Mu(e, t, n, r) {
+var Mu = { findPsk(e) {} };
+async function Nu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await Oo(o, i, c, a, e.length, n), [...s, i]];
+		return [await ko(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Nu(e, t, n) {
+function Pu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Pu = N([
-	U(Di),
-	U(Di),
-	U(ha)
+var Fu = M([
+	H(Oi),
+	H(Oi),
+	H(ga)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Fu = { async validateCredential(e, t) {
+})), Iu = { async validateCredential(e, t) {
 	return !0;
-} }, Iu = {
+} }, Lu = {
 	compareKeyPackages(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
+		return U(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
-		return W(e.leafNode.signaturePublicKey, t.signaturePublicKey);
+		return U(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Lu = {
+}, Ru = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, Ru = {
+}, zu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, zu = {
+}, Bu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Bu(e, t) {
+function Vu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Vu = {
-	keyRetentionConfig: Lu,
-	lifetimeConfig: Ru,
-	keyPackageEqualityConfig: Iu,
-	paddingConfig: zu,
-	authService: Fu
-}, Hu = N([V, wa], (e, t) => ({
+var Hu = {
+	keyRetentionConfig: Ru,
+	lifetimeConfig: zu,
+	keyPackageEqualityConfig: Lu,
+	paddingConfig: Bu,
+	authService: Iu
+}, Uu = M([B, Ta], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
-F(M(V, (e) => new TextDecoder().decode(e)), (e) => {
+P(j(B, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return bi({ kind: "active" });
-		case "suspendedPendingReinit": return M(Vo, (e) => ({
+		case "active": return xi({ kind: "active" });
+		case "suspendedPendingReinit": return j(Ho, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return bi({ kind: "removedFromGroup" });
-		default: return xi();
+		case "removedFromGroup": return xi({ kind: "removedFromGroup" });
+		default: return Si();
 	}
 });
-var Uu = R([
-	B,
-	Kl,
-	Js,
-	B,
-	ys
+var Wu = L([
+	z,
+	ql,
+	Ys,
+	z,
+	bs
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Wu = N([
-	V,
-	ql,
-	Ys,
-	V,
-	bs
+]), Gu = M([
+	B,
+	Jl,
+	Xs,
+	B,
+	xs
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5976,12 +5976,12 @@ var Uu = R([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Li(Uu), Ri(Wu), Li(Uu);
-function Gu(e) {
-	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new qn("Cannot send messages while Group is suspended pending reinit");
-	if (e.groupActiveState.kind === "removedFromGroup") throw new qn("Cannot send messages after being removed from group");
+Ri(Wu), zi(Gu), Ri(Wu);
+function Ku(e) {
+	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Jn("Cannot send messages while Group is suspended pending reinit");
+	if (e.groupActiveState.kind === "removedFromGroup") throw new Jn("Cannot send messages after being removed from group");
 }
-var Ku = {
+var qu = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5990,64 +5990,64 @@ var Ku = {
 	external_init: [],
 	group_context_extensions: []
 };
-function qu(e) {
+function Ju(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Ju(e, t, n, r, i, a) {
+async function Yu(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== js(K(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => aa(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => W(I(To)(t.proposal.psk.preSharedKeyId), I(To)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ms(G(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => oa(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => U(F(Eo)(t.proposal.psk.preSharedKeyId), F(Eo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = qu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Ju(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Pu(s.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Xu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Xu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		let t = Fu(s.extensionData, 0);
+		if (t === void 0) return new qn("Could not decode required_capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Zu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Zu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Yu(o, i);
+	return await Xu(o, i);
 }
-async function Yu(e, t) {
+async function Xu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Hu(e.extensionData, 0);
-		if (n === void 0) return new k("Could not decode external_senders");
+		let n = Uu(e.extensionData, 0);
+		if (n === void 0) return new qn("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Xu(e, t) {
+function Zu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Zu(e, t, n, r, i, a) {
+async function Qu(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
-		let u = K(i);
+		let u = G(i);
 		if (l?.nodeType === "leaf") {
-			if (!As(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!js(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = Rn(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = Rn(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await td(l.leaf, t, !1, n, r, a.signature) : await Qu(l.leaf, js(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await nd(l.leaf, t, !1, n, r, a.signature) : await $u(l.leaf, Ms(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (As(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (js(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = Rn(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = q(t), r = zs(J(n), Y(e.length));
-				if (e[J(n)]?.nodeType !== "leaf" || !r.includes(K(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
-				for (let n of r.slice(0, r.indexOf(K(i)))) {
+				let n = K(t), r = Bs(q(n), J(e.length));
+				if (e[q(n)]?.nodeType !== "leaf" || !r.includes(G(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
+				for (let n of r.slice(0, r.indexOf(G(i)))) {
 					let r = e[n];
 					if (r !== void 0) {
-						if (r.nodeType !== "parent") return new A("Expected parent node");
+						if (r.nodeType !== "parent") return new k("Expected parent node");
 						if (!r.parent.unmergedLeaves.includes(t)) return new O("non-blank intermediate node must list leaf node in its unmerged_leaves");
 					}
 				}
@@ -6057,37 +6057,37 @@ async function Zu(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await yc(e, a.hash)) return new Jn("Unable to verify parent hash");
-	if (!W(i, await hc(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await bc(e, a.hash)) return new Yn("Unable to verify parent hash");
+	if (!U(i, await gc(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function Qu(e, t, n, r, i) {
-	if (!await to(e, n.groupId, t, i)) return new Jn("Could not verify leaf node signature");
-	let a = await ed(e, n, r);
+async function $u(e, t, n, r, i) {
+	if (!await no(e, n.groupId, t, i)) return new Yn("Could not verify leaf node signature");
+	let a = await td(e, n, r);
 	if (a !== void 0) return a;
 }
-function $u(e) {
+function ed(e) {
 	if (e !== void 0) throw e;
 }
-async function ed(e, t, n) {
+async function td(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Pu(r.extensionData, 0);
-		if (t === void 0) return new k("Could not decode required_capabilities");
-		if (!Xu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		let t = Fu(r.extensionData, 0);
+		if (t === void 0) return new qn("Could not decode required_capabilities");
+		if (!Zu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!aa(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!oa(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function td(e, t, n, r, i, a) {
-	if (!await no(e, a)) return new Jn("Could not verify leaf node signature");
+async function nd(e, t, n, r, i, a) {
+	if (!await ro(e, a)) return new Yn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await ed(e, t, i);
+	let o = await td(e, t, i);
 	if (o !== void 0) return o;
 }
-async function nd(e, t, n) {
+async function rd(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -6095,7 +6095,7 @@ async function nd(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = Rn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== js(K(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== Ms(G(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = Rn(o.parent.hpkePublicKey);
@@ -6103,29 +6103,29 @@ async function nd(e, t, n) {
 		r.add(e);
 	}
 }
-async function rd(e, t, n, r, i, a, o) {
+async function id(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await nd(n, e.leafNode);
+	let s = await rd(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await td(e.leafNode, t, r, i, a, o);
+	let c = await nd(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await co(e, o)) return new Jn("Invalid keypackage signature");
-	if (W(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
+	if (!await lo(e, o)) return new Yn("Invalid keypackage signature");
+	if (U(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function id(e, t, n) {
+function ad(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (ua[t.version] < ua[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (da[t.version] < da[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function ad(e) {
+function od(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function od(e, t) {
-	if (t[J(q(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
+function sd(e, t) {
+	if (t[q(K(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function sd(e, t, n, r, i, a) {
+async function cd(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -6141,10 +6141,10 @@ async function sd(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, Ku), c = new Uint8Array(a.kdf.size);
+	}, qu), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		$u(ad(s));
-		let t = s.remove.reduce((e, { proposal: t }) => tc(e, q(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Mu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		ed(od(s));
+		let t = s.remove.reduce((e, { proposal: t }) => nc(e, K(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Nu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6152,8 +6152,8 @@ async function sd(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await pd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: js(Zs(t))
+				externalInitSecret: await md(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: Ms(Qs(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6162,7 +6162,7 @@ async function sd(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return $u(id(o, t, e.groupContext)), {
+			return ed(ad(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6175,8 +6175,8 @@ async function sd(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		$u(await Ju(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = qu(s.group_context_extensions), [l, u] = await md(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Mu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[J(q(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		ed(await Yu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Ju(s.group_context_extensions), [l, u] = await hd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Nu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[q(K(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6192,14 +6192,14 @@ async function sd(e, t, n, r, i, a) {
 		};
 	}
 }
-function cd(e, t) {
+function ld(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[Rn(n.pskId)];
-		if (e !== void 0 && W(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
+		if (e !== void 0 && U(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function ld(e, t, n, r, i, a, o) {
-	let s = await cu(await lu(e.confirmedTranscriptHash, a, o), {
+async function ud(e, t, n, r, i, a, o) {
+	let s = await lu(await uu(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6211,46 +6211,46 @@ async function ld(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function ud(e, t, n, r, i, a, o, s = Vu) {
-	return (await dd(e, t, n, r, i, a, o, s))[0];
+async function dd(e, t, n, r, i, a, o, s = Hu) {
+	return (await fd(e, t, n, r, i, a, o, s))[0];
 }
-async function dd(e, t, n, r, i, a, o, s = Vu) {
-	let c = await lo(t, i.hash), l = await xu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
-	if (l === void 0) throw new k("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Mu(l.psks, r, i, u), p = await yu(e, l.joinerSecret, d, i);
-	if (p === void 0) throw new k("Could not decode group info");
+async function fd(e, t, n, r, i, a, o, s = Hu) {
+	let c = await uo(t, i.hash), l = await Su(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+	if (l === void 0) throw new qn("Could not decode group secrets");
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Nu(l.psks, r, i, u), p = await bu(e, l.joinerSecret, d, i);
+	if (p === void 0) throw new qn("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
 		if (o === void 0) throw new O("No prior state passed for resumption");
 		if (m.pskEpoch !== o.groupContext.epoch) throw new O("Epoch mismatch");
-		if (!W(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
+		if (!U(m.pskGroupId, o.groupContext.groupId)) throw new O("old groupId mismatch");
 		if (p.groupContext.epoch !== 1n) throw new O("Resumption must be started at epoch 1");
 		if (m.usage === "reinit") {
 			if (o.groupActiveState.kind !== "suspendedPendingReinit") throw new O("Found reinit psk but no old suspended clientState");
-			if (!W(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
+			if (!U(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!ia(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!aa(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!aa(p.groupContext.extensions, t.leafNode.capabilities)) throw new qn("client does not support every extension in the GroupContext");
-	let h = Nl(p) ?? a;
-	if (h === void 0) throw new qn("No RatchetTree passed and no ratchet_tree extension");
-	let g = h[J(q(p.signer))];
+	if (!oa(p.groupContext.extensions, t.leafNode.capabilities)) throw new Jn("client does not support every extension in the GroupContext");
+	let h = Pl(p) ?? a;
+	if (h === void 0) throw new Jn("No RatchetTree passed and no ratchet_tree extension");
+	let g = h[q(K(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Fl(p, g.leaf.signaturePublicKey, i.signature)) throw new Jn("Could not verify groupInfo signature");
+	if (!await Il(p, g.leaf.signaturePublicKey, i.signature)) throw new Yn("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	$u(await Zu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = lc(h, t.leafNode);
+	ed(await Qu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = uc(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
-		privateKeys: { [J(ee)]: n.hpkePrivateKey }
-	}, ne = Fc(h, ee, q(p.signer)), re = l.pathSecret === void 0 ? te : Tu(await Du(await wu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await zl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Il(p, l.joinerSecret, d, i)) throw new Jn("Could not verify confirmation tag");
-	let oe = await Xl(Y(h.length), ae, i.kdf);
+		privateKeys: { [q(ee)]: n.hpkePrivateKey }
+	}, ne = Ic(h, ee, K(p.signer)), re = l.pathSecret === void 0 ? te : Eu(await Ou(await Tu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Bl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Ll(p, l.joinerSecret, d, i)) throw new Yn("Could not verify confirmation tag");
+	let oe = await Zl(J(h.length), ae, i.kdf);
 	return Vn(ae), Vn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -6265,7 +6265,7 @@ async function dd(e, t, n, r, i, a, o, s = Vu) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function fd(e, t, n, r, i, a = Vu) {
+async function pd(e, t, n, r, i, a = Hu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6276,13 +6276,13 @@ async function fd(e, t, n, r, i, a = Vu) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await hc(o, i.hash),
+		treeHash: await gc(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	$u(await Yu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Bl(u, i.kdf), f = await xl(d.confirmationKey, c, i.hash), p = await Xl(1, await G(u, "encryption", i.kdf), i.kdf);
+	ed(await Xu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Vl(u, i.kdf), f = await Sl(d.confirmationKey, c, i.hash), p = await Zl(1, await W(u, "encryption", i.kdf), i.kdf);
 	return Vn(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -6297,53 +6297,53 @@ async function fd(e, t, n, r, i, a = Vu) {
 		clientConfig: a
 	};
 }
-async function pd(e, t, n) {
+async function md(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function md(e, t, n, r, i, a, o) {
+async function hd(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
-		if (r === void 0) throw new A("No sender index found for update proposal");
-		return $u(await Qu(a.update.leafNode, r, n, i, o)), $u(await nd(e, a.update.leafNode, r)), ec(await t, a.update.leafNode, q(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => ($u(od(n.remove, e)), tc(t, q(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		$u(await rd(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = $s(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [js(d), s.add.keyPackage]]];
+		if (r === void 0) throw new k("No sender index found for update proposal");
+		return ed(await $u(a.update.leafNode, r, n, i, o)), ed(await rd(e, a.update.leafNode, r)), tc(await t, a.update.leafNode, K(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (ed(sd(n.remove, e)), nc(t, K(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		ed(await id(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = ec(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Ms(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function hd(e, t, n, r) {
-	let i = await Ol(t, r);
+async function gd(e, t, n, r) {
+	let i = await kl(t, r);
 	return {
 		...e,
-		unappliedProposals: Au(i, e.unappliedProposals, n, Xc(t.content.sender))
+		unappliedProposals: ju(i, e.unappliedProposals, n, Zc(t.content.sender))
 	};
 }
-function gd(e) {
-	let t = Nu(e.historicalReceiverData, e.groupContext.epoch, {
+function _d(e) {
+	let t = Pu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? _d(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? vd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function _d(e, t) {
+function vd(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Jl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Yl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var vd = R([
-	B,
-	ki,
-	Bc,
-	B,
-	B,
-	B
+var yd = L([
+	z,
+	Ai,
+	Vc,
+	z,
+	z,
+	z
 ], (e) => [
 	e.groupId,
 	e.epoch,
@@ -6351,13 +6351,13 @@ var vd = R([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), yd = N([
-	V,
-	Ai,
-	Vc,
-	V,
-	V,
-	V
+]), bd = M([
+	B,
+	ji,
+	Hc,
+	B,
+	B,
+	B
 ], (e, t, n, r, i, a) => ({
 	groupId: e,
 	epoch: t,
@@ -6365,50 +6365,50 @@ var vd = R([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), bd = R([
-	B,
-	ki,
-	Bc,
-	B
+})), xd = L([
+	z,
+	Ai,
+	Vc,
+	z
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType,
 	e.authenticatedData
 ]);
-function xd(e) {
+function Sd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return wd(R([B, gl], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return wd(R([es, gl], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return wd(R([Lc, gl], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return Td(L([z, _l], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return Td(L([ts, _l], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return Td(L([Rc, _l], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function Sd(e) {
-	return I(xd(e));
+function Cd(e) {
+	return F(Sd(e));
 }
-async function Cd(e, t, n, r, i) {
-	let a = await el(i, e, r), o = await tl(i, e, r);
-	return await i.hpke.encryptAead(a, o, I(Qc)(n), I(Zc)(t));
+async function wd(e, t, n, r, i) {
+	let a = await tl(i, e, r), o = await nl(i, e, r);
+	return await i.hpke.encryptAead(a, o, F($c)(n), F(Qc)(t));
 }
-function wd(e, t) {
+function Td(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Bu(r, t), (e, t) => {
+		return [r + Vu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function Td(e, t, n, r, i, a, o, s) {
-	if (r[J(q(a))] === void 0) throw new A("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await tu(r, J(q(a)), i.contentType, s), m = {
+async function Ed(e, t, n, r, i, a, o, s) {
+	if (r[q(K(a))] === void 0) throw new k("Bad node index for secret tree");
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await nu(r, q(K(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, I(bd)(m), Sd(o)(i)), g = await Cd(e, {
+	}, h = await s.hpke.encryptAead(f, d, F(xd)(m), Cd(o)(i)), g = await wd(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6431,43 +6431,43 @@ async function Td(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var Ed = (e) => {
+var Dd = (e) => {
 	switch (e.senderType) {
-		case "member": return B(e.membershipTag);
+		case "member": return z(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return Ci;
+		case "new_member_commit": return wi;
 	}
 };
-function Dd(e) {
+function Od(e) {
 	switch (e) {
-		case "member": return M(V, (t) => ({
+		case "member": return j(B, (t) => ({
 			senderType: e,
 			membershipTag: t
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return bi({ senderType: e });
+		case "new_member_commit": return xi({ senderType: e });
 	}
 }
-var Od = R([
-	dl,
-	gl,
-	Ed
+var kd = L([
+	fl,
+	_l,
+	Dd
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), kd = F(fl, (e) => N([vl(e.contentType), Dd(e.sender.senderType)], (t, n) => ({
+]), Ad = P(pl, (e) => M([yl(e.contentType), Od(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function Ad(e, t, n) {
+function jd(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return uc(e, q(n.sender.leafIndex));
+		case "member": return dc(e, K(n.sender.leafIndex));
 		case "external": {
-			let e = jd(t.extensions, n.sender.senderIndex);
+			let e = Md(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -6481,20 +6481,20 @@ function Ad(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function jd(e, t) {
+function Md(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Hu(n.extensionData, 0);
-		if (e === void 0) throw new k("Could not decode ExternalSender");
+		let e = Uu(n.extensionData, 0);
+		if (e === void 0) throw new qn("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function Md(e, t, n, r) {
-	if (n.content.contentType === "application") throw new qn("Can't make an application message public");
+async function Nd(e, t, n, r) {
+	if (n.content.contentType === "application") throw new Jn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await El(e, {
-			contentTbs: ul(n.content, "mls_public_message", t),
+		let i = await Dl(e, {
+			contentTbs: dl(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6510,13 +6510,13 @@ async function Md(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Nd(e, t, n, r, i, a) {
-	if (r.content.contentType === "application") throw new qn("Can't make an application message public");
-	if (r.senderType === "member" && !await Dl(e, {
-		contentTbs: ul(r.content, "mls_public_message", t),
+async function Pd(e, t, n, r, i, a) {
+	if (r.content.contentType === "application") throw new Jn("Can't make an application message public");
+	if (r.senderType === "member" && !await Ol(e, {
+		contentTbs: dl(r.content, "mls_public_message", t),
 		auth: r.auth
-	}, r.membershipTag, i.hash)) throw new Jn("Could not verify membership");
-	if (!await yl(a === void 0 ? Ad(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Jn("Signature invalid");
+	}, r.membershipTag, i.hash)) throw new Yn("Could not verify membership");
+	if (!await bl(a === void 0 ? jd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Yn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6524,12 +6524,12 @@ async function Nd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Pd(e, t) {
-	let { state: n, pskIndex: r = cd(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Gu(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Fd(n, o), f = await sd(n, d, q(n.privatePath.leafIndex), r, !0, i);
-	if (f.additionalResult.kind === "externalCommit") throw new qn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => J(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await kc(f.tree, q(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+async function Fd(e, t) {
+	let { state: n, pskIndex: r = ld(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	Ku(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Id(n, o), f = await cd(n, d, K(n.privatePath.leafIndex), r, !0, i);
+	if (f.additionalResult.kind === "externalCommit") throw new Jn("Cannot create externalCommit as a member");
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => q(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Ac(f.tree, K(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6537,23 +6537,23 @@ async function Pd(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = Tu(te === void 0 ? n.privatePath : Eu(n.privatePath, await i.hpke.exportPrivateKey(te)), await Du(Su(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Cu(h, K(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await Cl(n.groupContext, u, {
+	}, ie = Eu(te === void 0 ? n.privatePath : Du(n.privatePath, await i.hpke.exportPrivateKey(te)), await Ou(Cu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await wu(h, G(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await wl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await ld(re, u, ce, se, await hc(h, i.hash), n.confirmationTag, i.hash), ue = await Vl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await xl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Bd(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await ud(re, u, ce, se, await gc(h, i.hash), n.confirmationTag, i.hash), ue = await Hl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await Sl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Vd(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), he = await Id(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), he = await Ld(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = gd(n), ye = {
+	}, [_e, ve] = _d(n), ye = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Xl(Y(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Zl(J(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -6574,7 +6574,7 @@ async function Pd(e, t) {
 		]
 	};
 }
-function Fd(e, t) {
+function Id(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: zn(e)
@@ -6584,44 +6584,44 @@ function Fd(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function Id(e, t, n, r, i, a, o, s, c, l) {
-	let u = await vu(e ? await zd(t, n, r, i, l, a) : await Rd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Ld(i, e, r, c, a, t, u, o, s))) : [];
+async function Ld(e, t, n, r, i, a, o, s, c, l) {
+	let u = await yu(e ? await Bd(t, n, r, i, l, a) : await zd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Rd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Ld(e, t, n, r, i, a, o, s, c) {
-	let l = Fc(e, t, q(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await bu(await i.hpke.importPublicKey(a.initKey), o, {
+async function Rd(e, t, n, r, i, a, o, s, c) {
+	let l = Ic(e, t, K(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await xu(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await lo(a, i.hash),
+		newMember: await uo(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function Rd(e, t, n, r, i) {
-	return Pl({
+async function zd(e, t, n, r, i) {
+	return Fl({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function zd(e, t, n, r, i, a) {
-	let o = I(Js)(r);
-	return await Rd(e, t, n, [...i, {
+async function Bd(e, t, n, r, i, a) {
+	let o = F(Ys)(r);
+	return await zd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Bd(e, t, n, r, i, a) {
+async function Vd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6631,13 +6631,13 @@ async function Bd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await Md(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await Nd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await Td(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await Ed(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6652,67 +6652,67 @@ async function Bd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Vd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Ic(e, q(t.leafIndex), n, i);
-	for (let [e, n] of Hd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Hd(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Lc(e, K(t.leafIndex), n, i);
+	for (let [e, n] of Ud(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await vs(i, "UpdatePathNode", I(ys)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await ys(i, "UpdatePathNode", F(bs)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
-	throw new A("No overlap between provided private keys and update path");
+	throw new k("No overlap between provided private keys and update path");
 }
-function Hd(e, t) {
+function Ud(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Ud = R([Uc, Od], (e) => [e.wireformat, e.publicMessage]), Wd = R([Uc, mu], (e) => [e.wireformat, e.welcome]), Gd = R([Uc, vd], (e) => [e.wireformat, e.privateMessage]), Kd = R([Uc, jl], (e) => [e.wireformat, e.groupInfo]), qd = R([Uc, ao], (e) => [e.wireformat, e.keyPackage]), Jd = (e) => {
+var Wd = L([Wc, kd], (e) => [e.wireformat, e.publicMessage]), Gd = L([Wc, hu], (e) => [e.wireformat, e.welcome]), Kd = L([Wc, yd], (e) => [e.wireformat, e.privateMessage]), qd = L([Wc, Ml], (e) => [e.wireformat, e.groupInfo]), Jd = L([Wc, oo], (e) => [e.wireformat, e.keyPackage]), Yd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Ud(e);
-		case "mls_welcome": return Wd(e);
-		case "mls_private_message": return Gd(e);
-		case "mls_group_info": return Kd(e);
-		case "mls_key_package": return qd(e);
+		case "mls_public_message": return Wd(e);
+		case "mls_welcome": return Gd(e);
+		case "mls_private_message": return Kd(e);
+		case "mls_group_info": return qd(e);
+		case "mls_key_package": return Jd(e);
 	}
-}, Yd = F(Wc, (e) => {
+}, Xd = P(Gc, (e) => {
 	switch (e) {
-		case "mls_public_message": return M(kd, (t) => ({
+		case "mls_public_message": return j(Ad, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return M(hu, (t) => ({
+		case "mls_welcome": return j(gu, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return M(yd, (t) => ({
+		case "mls_private_message": return j(bd, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return M(Ml, (t) => ({
+		case "mls_group_info": return j(Nl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return M(oo, (t) => ({
+		case "mls_key_package": return j(so, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Xd = I(R([da, Jd], (e) => [e.version, e])), Zd = N([fa, Yd], (e, t) => ({
+}), Zd = F(L([fa, Yd], (e) => [e.version, e])), Qd = M([pa, Xd], (e, t) => ({
 	...t,
 	version: e
-})), Qd = () => "accept";
+})), $d = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function $d(e, t, n, r, i = Qd) {
+async function ef(e, t, n, r, i = $d) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await Nd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Pd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Xc(a.content.sender)
+				senderLeafIndex: Zc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6720,16 +6720,16 @@ async function $d(e, t, n, r, i = Qd) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await hd(e, a, a.content.proposal, r.hash),
+			newState: await gd(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return ef(e, a, "mls_public_message", n, i, r);
+	return tf(e, a, "mls_public_message", n, i, r);
 }
-async function ef(e, t, n, r, i, a) {
+async function tf(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? q(t.content.sender.leafIndex) : void 0, s = await sd(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? K(t.content.sender.leafIndex) : void 0, s = await cd(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6742,7 +6742,7 @@ async function ef(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		$u(await Qu(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), $u(await nd(s.tree, t.content.commit.path.leafNode, n));
+		ed(await $u(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), ed(await rd(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -6758,14 +6758,14 @@ async function ef(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await tf(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => J(q(e[0]))) : [Xs(s.tree) ?? K(s.tree.length + 1)], a.kdf), p = await hc(f, a.hash);
+	} : e.groupContext, [u, d, f] = await nf(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => q(K(e[0]))) : [Zs(s.tree) ?? G(s.tree.length + 1)], a.kdf), p = await gc(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await ld(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Vl(h, d, m, s.pskSecret, a.kdf);
-	if (!await Sl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Jn("Could not verify confirmation tag");
-	let ee = await Xl(Y(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await ud(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Hl(h, d, m, s.pskSecret, a.kdf);
+	if (!await Cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Yn("Could not verify confirmation tag");
+	let ee = await Zl(J(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = gd(e);
+	}, [re, ie] = _d(e);
 	Vn(d), Vn(g.joinerSecret), Vn(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
@@ -6785,16 +6785,16 @@ async function ef(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function tf(e, t, n, r, i, a, o, s) {
+async function nf(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Pc(n, q(t.leafIndex), e, r.hash), [c, l] = await nf(s, i, q(t.leafIndex), {
+		let s = await Fc(n, K(t.leafIndex), e, r.hash), [c, l] = await rf(s, i, K(t.leafIndex), {
 			...a,
-			treeHash: await hc(s, r.hash),
+			treeHash: await gc(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6804,9 +6804,9 @@ async function tf(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = $s(n, e.leafNode), c = js(s), l = await Pc(t, c, e, r.hash, !0), [u, d] = await nf(l, i, c, {
+		let [t, s] = ec(n, e.leafNode), c = Ms(s), l = await Fc(t, c, e, r.hash, !0), [u, d] = await rf(l, i, c, {
 			...a,
-			treeHash: await hc(l, r.hash),
+			treeHash: await gc(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6816,26 +6816,26 @@ async function tf(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function nf(e, t, n, r, i, a, o) {
-	let s = await Vd(e, t.privatePath, n, r, i, a, o), c = await wu(e, K(s.nodeIndex), s.pathSecret, o.kdf), l = Tu(t.privatePath, await Du(c, t.privatePath.leafIndex, o)), u = c[Ps(Y(e.length))];
-	if (u === void 0) throw new A("Could not find secret for root");
-	return [l, await G(u, "path", o.kdf)];
+async function rf(e, t, n, r, i, a, o) {
+	let s = await Hd(e, t.privatePath, n, r, i, a, o), c = await Tu(e, G(s.nodeIndex), s.pathSecret, o.kdf), l = Eu(t.privatePath, await Ou(c, t.privatePath.leafIndex, o)), u = c[Fs(J(e.length))];
+	if (u === void 0) throw new k("Could not find secret for root");
+	return [l, await W(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var rf = (e) => new Uint8Array(Xd(e));
-function af(e, t) {
-	let [n, r] = Zd(e, 0) ?? [];
+var af = (e) => new Uint8Array(Zd(e));
+function of(e, t) {
+	let [n, r] = Qd(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function of({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function sf({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var sf = class e {
+var cf = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6850,14 +6850,14 @@ var sf = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...of(e.leaf)
+			...sf(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [Ue((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await Rl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await zl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6865,8 +6865,8 @@ var sf = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: af(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await Pd({
+			add: { keyPackage: of(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await Fd({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6875,8 +6875,8 @@ var sf = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: rf(i),
-			welcome: a ? rf({
+			commit: af(i),
+			welcome: a ? af({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6885,11 +6885,11 @@ var sf = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = af(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = of(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(r.epoch) !== this.epoch || !x(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await $d(this.state, n, ju, this.suite);
+		let { newState: i } = await ef(this.state, n, Mu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
 		if (!s || !c || !x(s.credential, c.credential) || !x(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
@@ -6899,87 +6899,87 @@ var sf = class e {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function cf(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await co(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function lf(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await lo(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), of(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), sf(e.leafNode);
 }
-async function lf(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await uo({
+async function uf(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await fo({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
 		versions: ["mls10"],
-		ciphersuites: [Qn],
+		ciphersuites: [$n],
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, Aa, [], t, e);
+	}, ja, [], t, e);
 	return {
-		keyPackage: rf({
+		keyPackage: af({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new sf(await fd(t, r, i, [], e), e),
-		join: async (t) => new sf(await ud(af(t, "mls_welcome").welcome, r, i, ju, e), e),
-		renew: () => lf(e, t, n)
+		createGroup: async (t) => new cf(await pd(t, r, i, [], e), e),
+		join: async (t) => new cf(await dd(of(t, "mls_welcome").welcome, r, i, Mu, e), e),
+		renew: () => uf(e, t, n)
 	};
 }
-async function uf() {
-	let e = await rr();
+async function df() {
+	let e = await ir();
 	return {
-		newApplicant: async (t) => lf(e, await e.signature.keygen(), t),
-		inspect: async (t) => cf(af(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => uf(e, await e.signature.keygen(), t),
+		inspect: async (t) => lf(of(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var df;
-function ff() {
-	return df ??= pf().catch((e) => (_("e2ee unsupported", String(e)), df = void 0, null)), df;
+var ff;
+function pf() {
+	return ff ??= mf().catch((e) => (_("e2ee unsupported", String(e)), ff = void 0, null)), ff;
 }
-async function pf() {
+async function mf() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await uf();
+		let e = await df();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), hi()]);
+	})(), gi()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: mi
+		createFrames: hi
 	};
 }
 // src/signaling.ts
-var mf = /* @__PURE__ */ new Map([
-	[Ur.takenOver, "replaced"],
-	[Ur.violation, "refused"],
-	[Ur.removed, "removed"],
-	[Ur.expired, "expired"],
-	[Ur.goingAway, "expired"]
-]), hf = 6e3, gf = [1500, 3500], _f = 3e3, vf = 2e3, yf = 2e3, bf = 1e3, xf = [0, 100], Sf = 64, Cf = [
+var hf = /* @__PURE__ */ new Map([
+	[Wr.takenOver, "replaced"],
+	[Wr.violation, "refused"],
+	[Wr.removed, "removed"],
+	[Wr.expired, "expired"],
+	[Wr.goingAway, "expired"]
+]), gf = 6e3, _f = [1500, 3500], vf = 3e3, yf = 2e3, bf = 2e3, xf = 1e3, Sf = [0, 100], Cf = 64, wf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], wf = /* @__PURE__ */ new Set([
+], Tf = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Tf = [1012, Ur.moved];
-function Ef(e, t) {
-	let n = Cf[Math.min(e, Cf.length - 1)] ?? 0;
+]), Ef = [1012, Wr.moved];
+function Df(e, t) {
+	let n = wf[Math.min(e, wf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Df(e, t) {
-	let n = xf[e];
-	return n === void 0 ? Ef(e - xf.length, t) : Math.round(n * (.5 + t()));
+function Of(e, t) {
+	let n = Sf[e];
+	return n === void 0 ? Df(e - Sf.length, t) : Math.round(n * (.5 + t()));
 }
-function Of(e) {
-	return e.retryAfterMs > 0 || wf.has(e.code);
+function kf(e) {
+	return e.retryAfterMs > 0 || Tf.has(e.code);
 }
-var kf = class {
+var Af = class {
 	url;
 	handler;
 	random;
@@ -7028,7 +7028,7 @@ var kf = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", Tf.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Ef.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -7038,7 +7038,7 @@ var kf = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Sf) {
+			if (this.pending.size >= Cf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -7054,7 +7054,7 @@ var kf = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(_f);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(vf);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -7081,7 +7081,7 @@ var kf = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Vr);
+			t = new WebSocket(this.url, Hr);
 		} catch {
 			e.failed(0);
 			return;
@@ -7094,8 +7094,8 @@ var kf = class {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && gf[this.timeouts] || hf), t.onopen = () => {
-			r(hf), e.opened(t);
+		r(this.state === "resuming" && _f[this.timeouts] || gf), t.onopen = () => {
+			r(gf), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7115,14 +7115,14 @@ var kf = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = mf.get(e);
+		let t = hf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > bf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > xf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Df(this.attempt++, this.random));
+		let n = Math.max(e, Of(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7139,7 +7139,7 @@ var kf = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), Of(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), kf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7151,7 +7151,7 @@ var kf = class {
 				}));
 			},
 			failed: (e) => {
-				let t = mf.get(e);
+				let t = hf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7190,8 +7190,8 @@ var kf = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(yf), this.watchRequests();
-		}, vf));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(bf), this.watchRequests();
+		}, yf));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7217,7 +7217,7 @@ var kf = class {
 		};
 		i();
 	}
-}, Af = 1e4, jf = 4e3, Mf = 100, Nf = class {
+}, jf = 1e4, Mf = 4e3, Nf = 100, Pf = class {
 	url;
 	name;
 	hooks;
@@ -7255,7 +7255,7 @@ var kf = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Vr);
+		let t = new WebSocket(this.url, Hr);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7265,7 +7265,7 @@ var kf = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), jf), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Mf), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7274,7 +7274,7 @@ var kf = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, Af);
+		}, jf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -7283,8 +7283,8 @@ var kf = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!Of(e) || this.tries >= Mf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Df(this.tries++, Math.random)));
+			if (!kf(e) || this.tries >= Nf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Of(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7295,21 +7295,21 @@ var kf = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Pf = {
+}, Ff = {
 	width: 1280,
 	height: 720
-}, Ff = [
+}, If = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function If(e) {
+function Lf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Lf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Pf, o = Math.min(t, Ff.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function Rf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ff, o = Math.min(t, If.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = If(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Lf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7319,7 +7319,7 @@ function Lf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var Rf = 1e3, zf = class {
+var zf = 1e3, Bf = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7348,7 +7348,7 @@ var Rf = 1e3, zf = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Rf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, zf));
 		}
 	}
 	update(e) {
@@ -7356,7 +7356,7 @@ var Rf = 1e3, zf = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Bf = class {
+}, Vf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7373,8 +7373,8 @@ var Rf = 1e3, zf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && pi
-		}), this.serverAddress = new zf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && mi
+		}), this.serverAddress = new Bf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -7435,7 +7435,7 @@ var Rf = 1e3, zf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Lf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Rf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7452,7 +7452,7 @@ var Rf = 1e3, zf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Vf = 12e3, Hf = 5e3, Uf = 6, Wf = class {
+}, Hf = 12e3, Uf = 5e3, Wf = 6, Gf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7466,7 +7466,7 @@ var Rf = 1e3, zf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Vf);
+				this.wasConnected || this.later(Hf);
 				break;
 			case "connected":
 			case "completed":
@@ -7490,25 +7490,25 @@ var Rf = 1e3, zf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Hf);
+			this.asking = !1, this.connected || this.later(Uf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Uf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Wf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Gf = {
+}, Kf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, Kf = 200, qf = 1e3, Jf = 16;
-function Yf(e, t) {
+}, qf = 200, Jf = 1e3, Yf = 16;
+function Xf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Gf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Kf);
 	return n;
 }
-var Xf = class {
+var Zf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7524,7 +7524,7 @@ var Xf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + Kf - performance.now() : Kf);
+		this.schedule(n ? this.sentAt + qf - performance.now() : qf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7532,7 +7532,7 @@ var Xf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Zf(t, n), i = this.told.get(t);
+			let r = Qf(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7544,8 +7544,8 @@ var Xf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Hr.tracksPerRequest) {
-			let n = e.slice(t, t + Hr.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Ur.tracksPerRequest) {
+			let n = e.slice(t, t + Ur.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -7553,12 +7553,12 @@ var Xf = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || qf);
+			this.schedule(t.retryAfterMs || Jf);
 		}
 	}
 };
-function Zf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Jf) * Jf, Hr.viewPixels), a = {
+function Qf(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Yf) * Yf, Ur.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7566,7 +7566,7 @@ function Zf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var Qf = {
+var $f = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7576,7 +7576,7 @@ var Qf = {
 	raised() {},
 	role() {},
 	moved() {}
-}, $f = 1, ep = 4e3, tp = 3e5, np = 3, rp = /* @__PURE__ */ new Set([
+}, ep = 1, tp = 4e3, np = 3e5, rp = 3, ip = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7590,11 +7590,11 @@ var Qf = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), ip = 6, ap = 1500, op = 500, sp = (e) => new Promise((t) => setTimeout(t, e)), cp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", lp = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), ap = 6, op = 1500, sp = 500, cp = (e) => new Promise((t) => setTimeout(t, e)), lp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", up = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), up = class {
+].includes(e), dp = class {
 	store;
 	publishing;
 	sinks;
@@ -7634,8 +7634,8 @@ var Qf = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (cp(s) && o++ < ip) await sp(Math.max(s.retryAfterMs, Df(o, Math.random)));
-				else if (e && lp(s)) await this.countDown(s.retryAfterMs);
+				else if (lp(s) && o++ < ap) await cp(Math.max(s.retryAfterMs, Of(o, Math.random)));
+				else if (e && up(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7646,14 +7646,14 @@ var Qf = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await sp(e % 1e3 || 1e3);
+		}), await cp(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Nf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Pf(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7671,10 +7671,10 @@ var Qf = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), ff()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), pf()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new kf(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new Af(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7686,7 +7686,7 @@ var Qf = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: $f }
+			...c && { e2ee: ep }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7711,7 +7711,7 @@ var Qf = {
 		}
 	}
 	findAdmissions(e) {
-		return e.type === "dial" ? [[e.call], Jr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Jr.admit];
+		return e.type === "dial" ? [[e.call], Yr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Yr.admit];
 	}
 	async exportKey(e) {
 		if (!this.encryption) throw new i("e2ee_no_key");
@@ -7721,11 +7721,11 @@ var Qf = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Hr.tracksPerRequest),
+				knocks: i.slice(a, a + Ur.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Hr.tracksPerRequest) < i.length);
+		while ((a += Ur.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7805,11 +7805,11 @@ var Qf = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Xf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Wf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Zf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Gf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < np ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < rp ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7819,13 +7819,13 @@ var Qf = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Bf(t.iceServers, {
+		let c = new Vf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(op),
+			serverMoved: () => e.probe(sp),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7849,7 +7849,7 @@ var Qf = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new si(t, this.store, n, {
+		return new ci(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7898,7 +7898,7 @@ var Qf = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), ep);
+				}), tp);
 				return;
 			}
 			case "moved":
@@ -7954,7 +7954,7 @@ var Qf = {
 		}
 	}
 	show() {
-		this.views?.show(Yf(this.store.get(), this.sizes));
+		this.views?.show(Xf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7963,8 +7963,8 @@ var Qf = {
 			let t = new Set(ye(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Hr.tracksPerRequest) {
-				let r = n.slice(t, t + Hr.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Ur.tracksPerRequest) {
+				let r = n.slice(t, t + Ur.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -7990,7 +7990,7 @@ var Qf = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), ap) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), op) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -8018,8 +8018,8 @@ var Qf = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + tp;
-		await sp(e);
+		let i = Date.now() + np;
+		await cp(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -8029,8 +8029,8 @@ var Qf = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (rp.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				lp(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await sp(Math.max(o.retryAfterMs, Ef(e, Math.random)));
+				if (ip.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				up(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await cp(Math.max(o.retryAfterMs, Df(e, Math.random)));
 			}
 		}
 	}
@@ -8050,12 +8050,12 @@ var Qf = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, dp = {
+}, fp = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function fp(e, t) {
-	for (let n of (t && dp[e]) ?? []) {
+async function pp(e, t) {
+	for (let n of (t && fp[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -8076,7 +8076,7 @@ async function fp(e, t) {
 	return "";
 }
 // src/store.ts
-function pp(e, t) {
+function mp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -8098,7 +8098,7 @@ function pp(e, t) {
 	};
 }
 // src/ui/picture.ts
-var mp = class {
+var hp = class {
 	video;
 	live;
 	shown = "";
@@ -8107,17 +8107,17 @@ var mp = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), hp(this.video, null), !n)) return;
-		hp(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), gp(this.video, null), !n)) return;
+		gp(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function hp(e, t) {
+function gp(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var gp = class {
+var _p = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8195,7 +8195,7 @@ var gp = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = _p(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = vp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8208,7 +8208,7 @@ var gp = class {
 		this.changed(e);
 	}
 };
-function _p({ video: e, width: t, height: n }) {
+function vp({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8219,73 +8219,73 @@ function _p({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var vp = !1, yp = null, bp = !1;
-function xp(e) {
-	vp !== e && (vp = e, Sp());
+var yp = !1, bp = null, xp = !1;
+function Sp(e) {
+	yp !== e && (yp = e, Cp());
 }
-async function Sp() {
-	bp || (vp ? yp || document.hidden || !("wakeLock" in navigator) || (bp = !0, yp = await navigator.wakeLock.request("screen").catch(() => null), bp = !1, yp?.addEventListener("release", () => {
-		yp = null;
-	}), vp || await Sp()) : (await yp?.release().catch(() => void 0), yp = null));
+async function Cp() {
+	xp || (yp ? bp || document.hidden || !("wakeLock" in navigator) || (xp = !0, bp = await navigator.wakeLock.request("screen").catch(() => null), xp = !1, bp?.addEventListener("release", () => {
+		bp = null;
+	}), yp || await Cp()) : (await bp?.release().catch(() => void 0), bp = null));
 }
-document.addEventListener("visibilitychange", () => void Sp());
+document.addEventListener("visibilitychange", () => void Cp());
 // node_modules/@noble/hashes/utils.js
-function Cp(e) {
+function wp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function wp(e, t = "") {
+function Tp(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Tp(e, t, n = "") {
-	let r = Cp(e), i = e?.length, a = t !== void 0;
+function Ep(e, t, n = "") {
+	let r = wp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Ep(e) {
+function Dp(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	wp(e.outputLen), wp(e.blockLen);
+	Tp(e.outputLen), Tp(e.blockLen);
 }
-function Dp(e, t = !0) {
+function Op(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function Op(e, t) {
-	Tp(e, void 0, "digestInto() output");
+function kp(e, t) {
+	Ep(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function kp(e) {
+function Ap(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function Ap(...e) {
+function jp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function jp(e) {
+function Mp(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Mp(e, t) {
+function Np(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Np = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Pp(e) {
+var Pp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Fp(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Fp(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Pp(e[t]);
+function Ip(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Fp(e[t]);
 	return e;
 }
-var Ip = Np ? (e) => e : Fp;
-function Lp(e, t = {}) {
+var Lp = Pp ? (e) => e : Ip;
+function Rp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var Rp = (e) => ({ oid: Uint8Array.from([
+var zp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8297,7 +8297,7 @@ var Rp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), zp = class {
+]) }), Bp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8305,20 +8305,20 @@ var Rp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Ep(e), Tp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Dp(e), Ep(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), Ap(r);
+		this.oHash.update(r), jp(r);
 	}
 	update(e) {
-		return Dp(this), this.iHash.update(e), this;
+		return Op(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Dp(this), Tp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		Op(this), Ep(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8335,31 +8335,31 @@ var Rp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Bp = (e, t, n) => new zp(e, t).update(n).digest();
-Bp.create = (e, t) => new zp(e, t);
+}, Vp = (e, t, n) => new Bp(e, t).update(n).digest();
+Vp.create = (e, t) => new Bp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Vp(e, t, n) {
-	return Ep(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Bp(e, n, t);
+function Hp(e, t, n) {
+	return Dp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Vp(e, n, t);
 }
-var Hp = /* @__PURE__ */ Uint8Array.of(0), Up = /* @__PURE__ */ Uint8Array.of();
-function Wp(e, t, n, r = 32) {
-	Ep(e), wp(r, "length");
+var Up = /* @__PURE__ */ Uint8Array.of(0), Wp = /* @__PURE__ */ Uint8Array.of();
+function Gp(e, t, n, r = 32) {
+	Dp(e), Tp(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Up : Tp(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Bp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Hp[0] = e + 1, c.update(e === 0 ? Up : l).update(n).update(Hp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), Ap(l, Hp), o.slice(0, r);
+	n === void 0 ? n = Wp : Ep(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Vp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Up[0] = e + 1, c.update(e === 0 ? Wp : l).update(n).update(Up).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), jp(l, Up), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Gp(e, t, n) {
+function Kp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function Kp(e, t, n) {
+function qp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var qp = class {
+var Jp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8371,27 +8371,27 @@ var qp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = jp(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Mp(this.buffer);
 	}
 	update(e) {
-		Dp(this), Tp(e);
+		Op(this), Ep(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = jp(e);
+				let t = Mp(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Dp(this), Op(e, this), this.finished = !0;
+		Op(this), kp(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, Ap(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, jp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = jp(e), s = this.outputLen;
+		let o = Mp(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8411,7 +8411,7 @@ var qp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Jp = /* @__PURE__ */ Uint32Array.from([
+}, Yp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8420,25 +8420,25 @@ var qp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Yp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Xp = /* @__PURE__ */ BigInt(32);
-function Zp(e, t = !1) {
+]), Xp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Zp = /* @__PURE__ */ BigInt(32);
+function Qp(e, t = !1) {
 	return t ? {
-		h: Number(e & Yp),
-		l: Number(e >> Xp & Yp)
+		h: Number(e & Xp),
+		l: Number(e >> Zp & Xp)
 	} : {
-		h: Number(e >> Xp & Yp) | 0,
-		l: Number(e & Yp) | 0
+		h: Number(e >> Zp & Xp) | 0,
+		l: Number(e & Xp) | 0
 	};
 }
-function Qp(e, t = !1) {
+function $p(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Zp(e[a], t);
+		let { h: n, l: o } = Qp(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var $p = (e, t, n) => e << n | t >>> 32 - n, em = (e, t, n) => t << n | e >>> 32 - n, tm = (e, t, n) => t << n - 32 | e >>> 64 - n, nm = (e, t, n) => e << n - 32 | t >>> 64 - n, rm = /* @__PURE__ */ Uint32Array.from([
+var em = (e, t, n) => e << n | t >>> 32 - n, tm = (e, t, n) => t << n | e >>> 32 - n, nm = (e, t, n) => t << n - 32 | e >>> 64 - n, rm = (e, t, n) => e << n - 32 | t >>> 64 - n, im = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8503,7 +8503,7 @@ var $p = (e, t, n) => e << n | t >>> 32 - n, em = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), im = /* @__PURE__ */ new Uint32Array(64), am = class extends qp {
+]), am = /* @__PURE__ */ new Uint32Array(64), om = class extends Jp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8524,37 +8524,37 @@ var $p = (e, t, n) => e << n | t >>> 32 - n, em = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) im[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) am[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = im[e - 15], n = im[e - 2], r = Mp(t, 7) ^ Mp(t, 18) ^ t >>> 3, i = Mp(n, 17) ^ Mp(n, 19) ^ n >>> 10;
-			im[e] = i + im[e - 7] + r + im[e - 16] | 0;
+			let t = am[e - 15], n = am[e - 2], r = Np(t, 7) ^ Np(t, 18) ^ t >>> 3, i = Np(n, 17) ^ Np(n, 19) ^ n >>> 10;
+			am[e] = i + am[e - 7] + r + am[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Mp(o, 6) ^ Mp(o, 11) ^ Mp(o, 25), u = l + t + Gp(o, s, c) + rm[e] + im[e] | 0, d = (Mp(n, 2) ^ Mp(n, 13) ^ Mp(n, 22)) + Kp(n, r, i) | 0;
+			let t = Np(o, 6) ^ Np(o, 11) ^ Np(o, 25), u = l + t + Kp(o, s, c) + im[e] + am[e] | 0, d = (Np(n, 2) ^ Np(n, 13) ^ Np(n, 22)) + qp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		Ap(im);
+		jp(am);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), Ap(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), jp(this.buffer);
 	}
-}, om = class extends am {
-	A = Jp[0] | 0;
-	B = Jp[1] | 0;
-	C = Jp[2] | 0;
-	D = Jp[3] | 0;
-	E = Jp[4] | 0;
-	F = Jp[5] | 0;
-	G = Jp[6] | 0;
-	H = Jp[7] | 0;
+}, sm = class extends om {
+	A = Yp[0] | 0;
+	B = Yp[1] | 0;
+	C = Yp[2] | 0;
+	D = Yp[3] | 0;
+	E = Yp[4] | 0;
+	F = Yp[5] | 0;
+	G = Yp[6] | 0;
+	H = Yp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, sm = /* @__PURE__ */ Lp(() => new om(), /* @__PURE__ */ Rp(1)), X = {
+}, cm = /* @__PURE__ */ Rp(() => new sm(), /* @__PURE__ */ zp(1)), Y = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8572,7 +8572,7 @@ var $p = (e, t, n) => e << n | t >>> 32 - n, em = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function cm(e) {
+function lm(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -8590,68 +8590,68 @@ function cm(e) {
 	}
 	return t;
 }
-function Z(e, t) {
-	return cm(Q(e, t));
+function X(e, t) {
+	return lm(Z(e, t));
 }
-function Q(e, t) {
+function Z(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function lm(e) {
+function um(e) {
 	let t = [], n = 0;
-	for (let r of Q(e, X.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Z(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var um = (e) => String.fromCharCode(...e);
-function dm(e) {
-	let t = um(Q(e, e?.tag === X.time ? X.time : X.utcTime)), n = e?.tag === X.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var dm = (e) => String.fromCharCode(...e);
+function fm(e) {
+	let t = dm(Z(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function fm(e) {
+function pm(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/account/constraints.ts
-var pm = [
-	X.email,
-	X.dns,
-	X.uri,
-	X.address
+var mm = [
+	Y.email,
+	Y.dns,
+	Y.uri,
+	Y.address
 ];
-function mm(e, t) {
+function hm(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== X.address && !hm(t) ? !1 : (r.length === 0 || r.some((e) => gm(t, e))) && !n.some((e) => !e.permitted && gm(t, e));
+	return t.tag !== Y.address && !gm(t) ? !1 : (r.length === 0 || r.some((e) => _m(t, e))) && !n.some((e) => !e.permitted && _m(t, e));
 }
-function hm(e) {
-	let t = um(e.content).toLowerCase(), n = e.tag === X.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === X.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === X.uri && /^[\d.]+$/.test(n ?? "");
+function gm(e) {
+	let t = dm(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function gm(e, { permitted: t, base: n }) {
-	if (e.tag === X.address) {
+function _m(e, { permitted: t, base: n }) {
+	if (e.tag === Y.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = hm(e), i = um(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === X.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === X.email && a >= 0) return r === o && um(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = gm(e), i = dm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Y.email && a >= 0) return r === o && dm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var _m = "2.5.29.32.0";
-function vm(e) {
+var vm = "2.5.29.32.0";
+function ym(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [_m];
+	], i = [vm];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== _m && (i.includes(e) || i.includes(_m)));
-		if (o.asserted.includes(_m) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === _m || e.subject === _m)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(_m)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== vm && (i.includes(e) || i.includes(vm)));
+		if (o.asserted.includes(vm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === vm || e.subject === vm)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(vm)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -8659,23 +8659,23 @@ function vm(e) {
 	return !0;
 }
 // src/account/signature.ts
-var { subtle: ym } = crypto, bm = 1024, xm = {
+var { subtle: bm } = crypto, xm = 1024, Sm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Sm = {
+}, Cm = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, Cm = {
+}, wm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, wm = {
+}, Tm = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Tm = {
+}, Em = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8702,19 +8702,19 @@ var { subtle: ym } = crypto, bm = 1024, xm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Em(e) {
+function Dm(e) {
 	if (!e) throw w();
-	let [t, n] = Z(e, X.sequence), [r, i] = Z(t, X.sequence), a;
-	switch (lm(r)) {
+	let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
+	switch (um(r)) {
 		case "1.2.840.10045.2.1":
-			a = xm[lm(i)];
+			a = Sm[um(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = Z(cm(Q(n, X.bits).slice(1))[0], X.sequence);
-			Dm(Q(e, X.integer)) >= bm && (a = "RSA");
+			let [e] = X(lm(Z(n, Y.bits).slice(1))[0], Y.sequence);
+			Om(Z(e, Y.integer)) >= xm && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -8722,94 +8722,94 @@ function Em(e) {
 		kind: a
 	} : null;
 }
-function Dm(e) {
+function Om(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function Om(e) {
-	let [t, n] = Z(e, X.sequence);
-	return lm(t) === "1.2.840.113549.1.1.10" ? km(n) : Tm[lm(t)] ?? null;
-}
 function km(e) {
+	let [t, n] = X(e, Y.sequence);
+	return um(t) === "1.2.840.113549.1.1.10" ? Am(n) : Em[um(t)] ?? null;
+}
+function Am(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
 		162,
 		163
 	].map((t) => {
-		let n = Z(e, X.sequence).find((e) => e.tag === t);
-		return n && cm(n.content)[0];
+		let n = X(e, Y.sequence).find((e) => e.tag === t);
+		return n && lm(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => Cm[lm(Z(e, X.sequence)[0])], [o, s] = Z(n, X.sequence), c = a(t);
-	return !c || lm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : fm(Q(r, X.integer)) === wm[c] ? {
+	let a = (e) => wm[um(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
+	return !c || um(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : pm(Z(r, Y.integer)) === Tm[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function Am(e, t) {
+function jm(e, t) {
 	let n = new Uint8Array(2 * t);
-	return Z(cm(e)[0], X.sequence).forEach((e, r) => {
-		let i = Q(e, X.integer), a = i.slice(+(i[0] === 0));
+	return X(lm(e)[0], Y.sequence).forEach((e, r) => {
+		let i = Z(e, Y.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function jm({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => ym.importKey("spki", e, t, !1, ["verify"]);
+async function Mm({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => bm.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && ym.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && ym.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && bm.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && bm.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), Am(i, Sm[t]), r);
-		default: return t === "RSA" && ym.verify({
+		}), jm(i, Cm[t]), r);
+		default: return t === "RSA" && bm.verify({
 			name: n.name,
-			saltLength: wm[n.hash]
+			saltLength: Tm[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/account/certificate.ts
-var Mm = 100;
-function Nm(e, t, n) {
+var Nm = 100;
+function Pm(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = Q(t, X.bits).slice(1);
+			let e = Z(t, Y.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = Z(t, X.sequence).filter((e) => pm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => mm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of Z(t, X.sequence)) e.tag === X.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = fm(Q(e, X.integer));
+			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = pm(Z(e, Y.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = Z(t, X.sequence).flatMap((e) => cm(e.content).map((t) => {
-				let [n] = Z(t, X.sequence);
-				if (!n || e.tag !== X.permitted && e.tag !== X.excluded) throw w();
+			let e = X(t, Y.sequence).flatMap((e) => lm(e.content).map((t) => {
+				let [n] = X(t, Y.sequence);
+				if (!n || e.tag !== Y.permitted && e.tag !== Y.excluded) throw w();
 				return {
-					permitted: e.tag === X.permitted,
+					permitted: e.tag === Y.permitted,
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => pm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => mm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = Z(t, X.sequence).map((e) => lm(Z(e, X.sequence)[0])), !0;
-		case "2.5.29.33": return n.policies.mappings = Z(t, X.sequence).map((e) => {
-			let [t, n] = Z(e, X.sequence);
+		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => um(X(e, Y.sequence)[0])), !0;
+		case "2.5.29.33": return n.policies.mappings = X(t, Y.sequence).map((e) => {
+			let [t, n] = X(e, Y.sequence);
 			return {
-				issuer: lm(t),
-				subject: lm(n)
+				issuer: um(t),
+				subject: um(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of Z(t, X.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = fm(e.content);
+			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = pm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = Z(t, X.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(lm(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = fm(Q(t, X.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(um(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = pm(Z(t, Y.integer)), !0;
 		default: return !1;
 	}
 }
-function Pm(e) {
+function Fm(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -8826,37 +8826,37 @@ function Pm(e) {
 			inhibitAny: Infinity
 		}
 	}, n = /* @__PURE__ */ new Set();
-	for (let r of e ? Z(Z(e, X.extensions)[0], X.sequence) : []) {
-		let [e, ...i] = Z(r, X.sequence), a = lm(e);
+	for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
+		let [e, ...i] = X(r, Y.sequence), a = um(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === X.boolean && i[0].content[0] !== 0, s = Q(i.at(-1), X.octets), c = a.startsWith("2.5.29.") && Nm(a, cm(s)[0], t);
+		let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Z(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && Pm(a, lm(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Fm(e) {
-	let t = cm(e), [n, r, i] = Z(t[0], X.sequence), a = Z(n, X.sequence), o = a[0]?.tag === X.version ? fm(Q(Z(a.shift(), X.version)[0], X.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(Q(r, X.sequence), Q(c, X.sequence))) throw w();
-	fm(Q(s, X.integer));
-	let [m, h] = Z(u, X.sequence), g = Pm(o === 3 ? p.find((e) => e.tag === X.extensions) : void 0);
+function Im(e) {
+	let t = lm(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? pm(Z(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(Z(r, Y.sequence), Z(c, Y.sequence))) throw w();
+	pm(Z(s, Y.integer));
+	let [m, h] = X(u, Y.sequence), g = Fm(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === X.dns).map((e) => um(e.content)),
-		from: dm(m),
-		until: dm(h),
-		publicKey: Em(f),
+		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => dm(e.content)),
+		from: fm(m),
+		until: fm(h),
+		publicKey: Dm(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: Om(r),
-		signature: Q(i, X.bits).slice(1)
+		scheme: km(r),
+		signature: Z(i, Y.bits).slice(1)
 	};
 }
-var Im = {
+var Lm = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8871,58 +8871,58 @@ var Im = {
 		hash: "SHA-256"
 	}
 };
-async function Lm({ publicKey: e }, t, n) {
-	let r = e && Im[e.kind];
-	return e && r ? jm(e, r, t, n) : !1;
+async function Rm({ publicKey: e }, t, n) {
+	let r = e && Lm[e.kind];
+	return e && r ? Mm(e, r, t, n) : !1;
 }
-function Rm(e, t) {
+function zm(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function zm(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => mm(t.subtrees, e))) && (!n || vm(e));
+function Bm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => hm(t.subtrees, e))) && (!n || ym(e));
 }
-async function Bm(e, t, n) {
-	let [r, ...i] = e.map(Fm);
-	if (!r || !Rm(r, n)) return null;
+async function Vm(e, t, n) {
+	let [r, ...i] = e.map(Im);
+	if (!r || !zm(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Fm(e)];
+			return [Im(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => Rm(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => zm(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Mm || !zm(e, l, o)) && await jm(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Nm || !Bm(e, l, o)) && await Mm(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var Vm = new $t(), Hm = new en();
-async function Um(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await Km(e, t, a, i).createSenderContext({
-		recipientPublicKey: Gm,
+var Hm = new $t(), Um = new en();
+async function Wm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await qm(e, t, a, i).createSenderContext({
+		recipientPublicKey: Km,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: qm(o)
+		context: Jm(o)
 	};
 }
-async function Wm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await Km(e, t, a, r).createRecipientContext({
-		recipientKey: Gm,
+async function Gm(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await qm(e, t, a, r).createRecipientContext({
+		recipientKey: Km,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), qm(o);
+	return a.fill(0), Jm(o);
 }
-var Gm = {};
-function Km({ id: e }, t, n, r) {
+var Km = {};
+function qm({ id: e }, t, n, r) {
 	return new kn({
 		kem: {
 			id: e,
@@ -8936,7 +8936,7 @@ function Km({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function qm(e) {
+function Jm(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8944,36 +8944,36 @@ function qm(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var Jm = BigInt(0), Ym = BigInt(1), Xm = BigInt(2), Zm = BigInt(7), Qm = BigInt(256), $m = BigInt(113), eh = [], th = [], nh = [];
-for (let e = 0, t = Ym, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], eh.push(2 * (5 * r + n)), th.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Jm;
-	for (let e = 0; e < 7; e++) t = (t << Ym ^ (t >> Zm) * $m) % Qm, t & Xm && (i ^= Ym << (Ym << BigInt(e)) - Ym);
-	nh.push(i);
+var Ym = BigInt(0), Xm = BigInt(1), Zm = BigInt(2), Qm = BigInt(7), $m = BigInt(256), eh = BigInt(113), th = [], nh = [], rh = [];
+for (let e = 0, t = Xm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], th.push(2 * (5 * r + n)), nh.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Ym;
+	for (let e = 0; e < 7; e++) t = (t << Xm ^ (t >> Qm) * eh) % $m, t & Zm && (i ^= Xm << (Xm << BigInt(e)) - Xm);
+	rh.push(i);
 }
-var rh = Qp(nh, !0), ih = rh[0], ah = rh[1], oh = (e, t, n) => n > 32 ? tm(e, t, n) : $p(e, t, n), sh = (e, t, n) => n > 32 ? nm(e, t, n) : em(e, t, n);
-function ch(e, t = 24) {
+var ih = $p(rh, !0), ah = ih[0], oh = ih[1], sh = (e, t, n) => n > 32 ? nm(e, t, n) : em(e, t, n), ch = (e, t, n) => n > 32 ? rm(e, t, n) : tm(e, t, n);
+function lh(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = oh(a, o, 1) ^ n[r], c = sh(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = sh(a, o, 1) ^ n[r], c = ch(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = th[n], a = oh(t, i, r), o = sh(t, i, r), s = eh[n];
+			let r = nh[n], a = sh(t, i, r), o = ch(t, i, r), s = th[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= ih[r], e[1] ^= ah[r];
+		e[0] ^= ah[r], e[1] ^= oh[r];
 	}
-	Ap(n);
+	jp(n);
 }
-var lh = class e {
+var uh = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8986,17 +8986,17 @@ var lh = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, wp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = kp(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Tp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Ap(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Ip(this.state32), ch(this.state32, this.rounds), Ip(this.state32), this.posOut = 0, this.pos = 0;
+		Lp(this.state32), lh(this.state32, this.rounds), Lp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Dp(this), Tp(e);
+		Op(this), Ep(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -9012,7 +9012,7 @@ var lh = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Dp(this, !1), Tp(e), this.finish();
+		Op(this, !1), Ep(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -9026,51 +9026,51 @@ var lh = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return wp(e), this.xofInto(new Uint8Array(e));
+		return Tp(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (Op(e, this), this.finished) throw Error("digest() was already called");
+		if (kp(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, Ap(this.state);
+		this.destroyed = !0, jp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, uh = /* @__PURE__ */ ((e, t, n, r = {}) => Lp(() => new lh(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Rp(8)), { subtle: dh } = crypto, fh = dh, ph = { name: "ML-KEM-768" }, mh = "raw-public", hh = async (e, t) => new Uint8Array(await dh.deriveBits({
+}, dh = /* @__PURE__ */ ((e, t, n, r = {}) => Rp(() => new uh(t, e, n), r))(6, 136, 32, /* @__PURE__ */ zp(8)), { subtle: fh } = crypto, ph = fh, mh = { name: "ML-KEM-768" }, hh = "raw-public", gh = async (e, t) => new Uint8Array(await fh.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), gh = async (e, t = "raw") => new Uint8Array(await dh.exportKey(t, e)), _h = new An(), vh = {
-	id: _h.id,
+}, e, 256)), _h = async (e, t = "raw") => new Uint8Array(await fh.exportKey(t, e)), vh = new An(), yh = {
+	id: vh.id,
 	async generate() {
-		let e = await dh.generateKey({
+		let e = await fh.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return yh(e.privateKey, await gh(e.publicKey));
+		return bh(e.privateKey, await _h(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await _h.encap({ recipientPublicKey: await bh(e) });
+		let { enc: t, sharedSecret: n } = await vh.encap({ recipientPublicKey: await xh(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function yh(e, t) {
+function bh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await bh(t)
+				publicKey: await xh(t)
 			};
-			return new Uint8Array(await _h.decap({
+			return new Uint8Array(await vh.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -9079,41 +9079,41 @@ function yh(e, t) {
 		}
 	};
 }
-var bh = (e) => _h.deserializePublicKey(e).catch(() => {
+var xh = (e) => vh.deserializePublicKey(e).catch(() => {
 	throw w();
-}), xh = 1184, Sh = 1088, Ch = {
+}), Sh = 1184, Ch = 1088, wh = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([dh.generateKey(ph, !1, ["encapsulateBits", "decapsulateBits"]), dh.generateKey("X25519", !1, ["deriveBits"])]);
-		return wh(async (t) => new Uint8Array(await fh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await gh(e.publicKey, mh), await gh(t.publicKey)));
+		let [e, t] = await Promise.all([fh.generateKey(mh, !1, ["encapsulateBits", "decapsulateBits"]), fh.generateKey("X25519", !1, ["deriveBits"])]);
+		return Th(async (t) => new Uint8Array(await ph.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await _h(e.publicKey, hh), await _h(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(xh), [n, r, i] = await Promise.all([
-			dh.importKey(mh, e.slice(0, xh), ph, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(Sh), [n, r, i] = await Promise.all([
+			fh.importKey(hh, e.slice(0, Sh), mh, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			dh.importKey("raw", t, "X25519", !0, []),
-			dh.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await fh.encapsulateBits("ML-KEM-768", n), s = await gh(i.publicKey), c = Th(new Uint8Array(a), await hh(i.privateKey, r), s, t);
+			fh.importKey("raw", t, "X25519", !0, []),
+			fh.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await ph.encapsulateBits("ML-KEM-768", n), s = await _h(i.publicKey), c = Eh(new Uint8Array(a), await gh(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function wh(e, t, n) {
+function Th(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(Sh), a = await dh.importKey("raw", i, "X25519", !0, []);
-			return Th(await e(r.slice(0, Sh)), await hh(t, a), i, n.slice(xh));
+			let i = r.slice(Ch), a = await fh.importKey("raw", i, "X25519", !0, []);
+			return Eh(await e(r.slice(0, Ch)), await gh(t, a), i, n.slice(Sh));
 		}
 	};
 }
-function Th(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = uh(i);
+function Eh(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = dh(i);
 	for (let n of [
 		e,
 		t,
@@ -9121,38 +9121,38 @@ function Th(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Eh;
-function Dh() {
-	return Eh ??= Ch.generate().then(() => !0, () => !1), Eh;
+var Dh;
+function Oh() {
+	return Dh ??= wh.generate().then(() => !0, () => !1), Dh;
 }
 // src/account/channel.ts
-var { subtle: Oh } = crypto, kh = {
+var { subtle: kh } = crypto, Ah = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, Ah = {
+}, jh = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, jh = 1, Mh = 204800, Nh = 7948800, Ph = 16, Fh = 25, Ih = 16, Lh = (e, t) => v(`sotto ${e} 1 ${t}`), Rh = b(0, 1);
-async function zh(e, t, n) {
+}, Mh = 1, Nh = 204800, Ph = 7948800, Fh = 16, Ih = 25, Lh = 16, Rh = (e, t) => v(`sotto ${e} 1 ${t}`), zh = b(0, 1);
+async function Bh(e, t, n) {
 	let r = new Ge(t);
-	if (r.integer(1) !== kh.identity) throw w();
+	if (r.integer(1) !== Ah.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Bm(s, e.roots, n);
+	let l = await Vm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Lm(l, y(Lh(e.service, "identity"), Rh, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await Rm(l, y(Rh(e.service, "identity"), zh, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new Ge(a);
-	if (u.integer(1) !== jh) throw w();
+	if (u.integer(1) !== Mh) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -9160,7 +9160,7 @@ async function zh(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Nh) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ph) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -9169,38 +9169,38 @@ async function zh(e, t, n) {
 		keys: m
 	};
 }
-async function Bh(e) {
-	if (e.keys.has(1) && await Dh()) return {
+async function Vh(e) {
+	if (e.keys.has(1) && await Oh()) return {
 		suite: 1,
-		kem: Ch
+		kem: wh
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: vh
+		kem: yh
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Vh(e, t, n) {
-	let r = await n.generate(), i = y(b(kh.open, 1), b(jh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Um(n, Vm, e.keys.get(t), y(Lh(e.service, "open"), Rh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Hh(e, t, n) {
+	let r = await n.generate(), i = y(b(Ah.open, 1), b(Mh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Wm(n, Hm, e.keys.get(t), y(Rh(e.service, "open"), zh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Hh(e.service, n, r, c, s, t)
+		finish: (t) => Uh(e.service, n, r, c, s, t)
 	};
 }
-async function Hh(e, t, n, r, a, o) {
+async function Uh(e, t, n, r, a, o) {
 	let s = new Ge(o);
-	if (s.integer(1) !== kh.accept) throw w();
-	let c = s.take(Ph), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== Ah.accept) throw w();
+	let c = s.take(Fh), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Uh(e, r, await (await Wm(t, Hm, n, l, y(Lh(e, "accept"), Rh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Wh(e, r, await (await Gm(t, Um, n, l, y(Rh(e, "accept"), zh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Wh(e, c, d.binding, d.toService, d.toClient);
+	return new Gh(e, c, d.binding, d.toService, d.toClient);
 }
-async function Uh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Lh(e, "transcript"), Rh, ...a)), s = Vp(sm, n, t);
+async function Wh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Rh(e, "transcript"), zh, ...a)), s = Hp(cm, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Wp(sm, s, y(Lh(e, t), Rh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await Oh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Gp(cm, s, y(Rh(e, t), zh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await kh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -9213,7 +9213,7 @@ async function Uh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Wh = class {
+var Gh = class {
 	id;
 	binding;
 	service;
@@ -9225,15 +9225,15 @@ var Wh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(kh.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Ih > Mh) throw new i("too_large");
-		return y(t, new Uint8Array(await Oh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(Ah.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Lh > Nh) throw new i("too_large");
+		return y(t, new Uint8Array(await kh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Fh);
-		if (!x(t, y(b(kh.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Ih);
+		if (!x(t, y(b(Ah.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await Oh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Fh)));
+			return new Uint8Array(await kh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ih)));
 		} catch {
 			throw w();
 		}
@@ -9245,21 +9245,21 @@ var Wh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Lh(this.service, "frame"), Rh, b(e, 1), n)
+			additionalData: y(Rh(this.service, "frame"), zh, b(e, 1), n)
 		};
 	}
 };
-function Gh(e) {
+function Kh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
+var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === Ah.busy ? "busy" : e === Ah.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === jh.busy ? "busy" : e === jh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Xh = class {
+}, Zh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9287,7 +9287,7 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === kh.reset) throw new Yh(t[t.length - 1] ?? 0);
+		if (t[0] === Ah.reset) throw new Xh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9298,7 +9298,7 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Zh = class {
+}, Qh = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9312,7 +9312,7 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Jh;
+		return !this.over && Date.now() - this.since < Yh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9320,7 +9320,7 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Gh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Kh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9331,14 +9331,14 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(kh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), qh));
+				let e = await this.session.open(await this.frames.expect(Ah.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Jh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, Qh = class {
+}, $h = class {
 	way;
 	peer = null;
 	line = null;
@@ -9346,11 +9346,11 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + Kh;
+		let n = Date.now() + qh;
 		for (let r = 0;; r++) {
-			let a = await $h(n, this.open()), o = a.received;
+			let a = await eg(n, this.open()), o = a.received;
 			try {
-				return await $h(n, a.ask(typeof e == "function" ? await e() : e));
+				return await eg(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9367,25 +9367,25 @@ var Kh = 2e4, qh = 6e4, Jh = 33e5, Yh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Yh) || t.reason !== Ah.identity || e > 0) throw t;
+			if (!(t instanceof Xh) || t.reason !== jh.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Xh(o);
-			await $h(Date.now() + Kh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([kh.identify])), this.peer = await zh(n, await e.expect(kh.identity), Date.now()));
-			let { suite: t, kem: a } = await Bh(this.peer), s = await Vh(this.peer, t, a);
+			let e = new Zh(o);
+			await eg(Date.now() + qh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Ah.identify])), this.peer = await Bh(n, await e.expect(Ah.identity), Date.now()));
+			let { suite: t, kem: a } = await Vh(this.peer), s = await Hh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Zh(e, await s.finish(await e.expect(kh.accept)), i);
+			let c = new Qh(e, await s.finish(await e.expect(Ah.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function $h(e, t) {
+async function eg(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9396,12 +9396,12 @@ async function $h(e, t) {
 	}
 }
 // src/account/identity.ts
-var eg = class {
+var tg = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Qh({
+		this.domain = e.domain, this.asking = new $h({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9419,9 +9419,9 @@ var eg = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw tg(r);
+			throw ng(r);
 		}
-		throw tg({
+		throw ng({
 			status: r,
 			headers: i,
 			body: {
@@ -9435,16 +9435,16 @@ var eg = class {
 	}
 	async send(e, t, { body: n, device: r, token: i, once: a = !1 }) {
 		let o = {};
-		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = wr());
+		i && (o.authorization = `DPoP ${i}`), i && e === "POST" && (o["idempotency-key"] = Tr());
 		let s = await this.asking.ask(async () => {
-			let a = r && await Cr(r, {
+			let a = r && await wr(r, {
 				method: e,
 				url: `identity://${this.domain}${t}`,
 				...i ? { token: i } : {},
 				...this.nonce ? { nonce: this.nonce } : {}
 			});
 			return {
-				id: wr(),
+				id: Tr(),
 				method: e,
 				path: t,
 				headers: {
@@ -9461,23 +9461,23 @@ var eg = class {
 		};
 	}
 };
-function tg({ headers: e, body: t }) {
+function ng({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var ng = 16, rg = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, ng))));
-async function ig(e) {
-	return (await rg(e)).join(".");
+var rg = 16, ig = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, rg))));
+async function ag(e) {
+	return (await ig(e)).join(".");
 }
-async function ag({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await og(e, n) : e, s = new eg(o, r, i);
+async function og({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await sg(e, n) : e, s = new tg(o, r, i);
 	try {
 		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await ig(o),
+				fingerprint: await ag(o),
 				basis: a
 			},
 			keys: n.map(C),
@@ -9487,8 +9487,8 @@ async function ag({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
 		s.close();
 	}
 }
-async function og(e, t) {
-	let n = await rg(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function sg(e, t) {
+	let n = await ig(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9496,7 +9496,7 @@ async function og(e, t) {
 	};
 }
 // src/account/trust.ts
-async function sg(e) {
+async function cg(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9509,9 +9509,9 @@ async function sg(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return cg(await t.json().catch(() => null));
+	return lg(await t.json().catch(() => null));
 }
-function cg(e) {
+function lg(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -9519,24 +9519,24 @@ function cg(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function lg(e, t) {
+function ug(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function ug({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => dg(await We(e))))];
+async function dg({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => fg(await We(e))))];
 }
-function dg(e) {
+function fg(e) {
 	return Ue(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // sdk/src/identity.ts
-function fg(e, t) {
+function pg(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await sg((e, t) => fetch(n + String(e), t));
+			let e = await cg((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return ag({
+			return og({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9546,11 +9546,11 @@ function fg(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function pg(e) {
-	let t = new mg(e);
+async function mg(e) {
+	let t = new hg(e);
 	return await t.join(), t;
 }
-var mg = class {
+var hg = class {
 	store;
 	media;
 	publishing;
@@ -9569,7 +9569,7 @@ var mg = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = pp(ce(n, "en"), le);
+		let { get: c, subscribe: l, dispatch: u } = mp(ce(n, "en"), le);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9581,7 +9581,7 @@ var mg = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Be(this.store, this.media, {
 			codec: a,
-			scalability: fp(a, d?.encodingInfo.bind(d)),
+			scalability: pp(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9590,24 +9590,24 @@ var mg = class {
 		}), this.speakers.hidden = !0, this.sinks = new ke(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new up(this.store, this.publishing, this.sinks, {
+		})), this.stay = new dp(this.store, this.publishing, this.sinks, {
 			socket: Ae(e),
 			client: "sdk/1",
-			identity: fg(e, s),
+			identity: pg(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, Qf), l((e) => {
-			this.draw(e), xp(e.screen === "meeting"), this.emit("change", this);
+		}, $f), l((e) => {
+			this.draw(e), Sp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new gp((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new _p((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9659,7 +9659,7 @@ var mg = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return gg(this.store.get());
+		return _g(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9677,7 +9677,7 @@ var mg = class {
 		Ee(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = hg(t, n), i = new mp(e, (t) => {
+		let r = gg(t, n), i = new hp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9685,7 +9685,7 @@ var mg = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(xe(this.store.get()), hg(e, t))?.track ?? null;
+		return this.find(xe(this.store.get()), gg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9703,7 +9703,7 @@ var mg = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", gg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", _g(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9734,10 +9734,10 @@ var mg = class {
 			track: r
 		};
 	}
-}, hg = (e, t) => t === "screen" ? `${e}/screen` : e, gg = ({ link: e, media: t }) => ({
+}, gg = (e, t) => t === "screen" ? `${e}/screen` : e, _g = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
-}), _g = {
+}), vg = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -9745,13 +9745,13 @@ var mg = class {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, vg = class {
+}, yg = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new Qh({
+		this.caller = n, this.asking = new $h({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -9764,13 +9764,13 @@ var mg = class {
 		});
 	}
 	async createKeys(e, t) {
-		return Cg(await this.ask("create", "/keys", {
+		return wg(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return wg((await this.ask("retrieve", e)).key);
+		return Tg((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -9780,12 +9780,12 @@ var mg = class {
 		};
 	}
 	async bindKey(e, t) {
-		return wg((await this.ask("update", e, { resourceUri: t })).key);
+		return Tg((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...bg(t),
+			...xg(t),
 			more: !0
 		}));
 	}
@@ -9793,7 +9793,7 @@ var mg = class {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Cg(await this.ask("retrieve", `${e}/keys`, t));
+		return wg(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -9809,10 +9809,10 @@ var mg = class {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = bg(e), n = [...t.authorizations];
+		let t = xg(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = bg(e).authorizations;
-			if (n.push(...a), n.length > xg) throw new i("internal", `more than ${xg} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = xg(e).authorizations;
+			if (n.push(...a), n.length > Sg) throw new i("internal", `more than ${Sg} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -9837,10 +9837,10 @@ var mg = class {
 	}
 	async send(e) {
 		let t = {
-			requestId: wr(),
+			requestId: Tr(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), yg(await this.reach(t))) : yg(n);
+		return n.status === 499 ? (this.asking.close(), bg(await this.reach(t))) : bg(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -9852,8 +9852,8 @@ var mg = class {
 		}
 	}
 	async greet(e) {
-		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Sr(n, e.session.binding)), o = await e.ask({
-			requestId: wr(),
+		let { id: t, device: n, token: r } = this.caller, i = await r(this.refused), a = S(await Cr(n, e.session.binding)), o = await e.ask({
+			requestId: Tr(),
 			method: "create",
 			uri: "/session",
 			client: {
@@ -9865,22 +9865,22 @@ var mg = class {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", yg(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", bg(o), this.shown = i;
 	}
 };
-function yg(e) {
+function bg(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	throw new i(_g[t] ?? "internal", String(e.reason ?? ""));
+	throw new i(vg[t] ?? "internal", String(e.reason ?? ""));
 }
-var bg = (e) => ({
-	...Sg,
+var xg = (e) => ({
+	...Cg,
 	...e.resource
-}), xg = 5e4, Sg = {
+}), Sg = 5e4, Cg = {
 	keyUris: [],
 	authorizations: []
-}, Cg = (e) => Promise.all((e.keys ?? []).map(wg));
-async function wg(e) {
+}, wg = (e) => Promise.all((e.keys ?? []).map(Tg));
+async function Tg(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -9888,16 +9888,16 @@ async function wg(e) {
 	};
 }
 // src/account/agent.ts
-var Tg = {
+var Eg = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Eg = 1e4, Dg = 3e4, Og = 6e5, kg = class {
+}, Dg = 1e4, Og = 3e4, kg = 6e5, Ag = class {
 	with;
-	state = Tg;
+	state = Eg;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -9920,7 +9920,7 @@ var Tg = {
 		return this.request("GET", `/v1/bootstrap?email=${encodeURIComponent(e)}`);
 	}
 	async signIn(e, t) {
-		let n = await yr(), r = {
+		let n = await br(), r = {
 			email: e,
 			password: t,
 			deviceName: this.with.deviceName
@@ -9931,7 +9931,7 @@ var Tg = {
 		}), n);
 	}
 	async signUp({ code: e, ...t }) {
-		let n = await yr(), r = {
+		let n = await br(), r = {
 			...t,
 			...e ? { code: e } : {},
 			deviceName: this.with.deviceName
@@ -9987,12 +9987,12 @@ var Tg = {
 				code: t,
 				newPassword: n
 			},
-			device: await yr(),
+			device: await br(),
 			once: !0
 		});
 	}
 	async invite(e) {
-		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Ag(r)).join(".");
+		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await jg(r)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: t,
@@ -10003,8 +10003,8 @@ var Tg = {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Ag(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => dg(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await jg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => fg(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -10014,7 +10014,7 @@ var Tg = {
 		let { grant: r, device: i } = await this.fresh(n && !n.nonce ? n.authorization.replace("DPoP ", "") : ""), a = this.with.origin + t;
 		return {
 			authorization: `DPoP ${r.cloudToken}`,
-			dpop: await Cr(i, {
+			dpop: await wr(i, {
 				method: e,
 				url: a,
 				token: r.cloudToken,
@@ -10024,11 +10024,11 @@ var Tg = {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Og ? null : Dr(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + kg ? null : Or(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
-		return ag({
+		return og({
 			known: t ?? await this.learn(),
 			pinned: t !== void 0,
 			expected: e,
@@ -10037,11 +10037,11 @@ var Tg = {
 		});
 	}
 	async check() {
-		!this.kept || Date.now() - this.checked < Eg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+		!this.kept || Date.now() - this.checked < Dg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
 	}
 	async active() {
 		let e = Date.now();
-		!this.kept?.grant.idleSeconds || e - this.kept.seen < Dg || await this.keep({
+		!this.kept?.grant.idleSeconds || e - this.kept.seen < Og || await this.keep({
 			...this.kept,
 			seen: e
 		});
@@ -10058,7 +10058,7 @@ var Tg = {
 	async openKms() {
 		let { grant: e, device: t } = await this.fresh(), { kms: n } = await this.organisation(e.user.email);
 		if (!n) throw new i("no_keys");
-		return new vg(cg(n), this.with.origin, {
+		return new yg(lg(n), this.with.origin, {
 			id: e.device.id,
 			device: t,
 			token: async (e = "") => {
@@ -10078,16 +10078,16 @@ var Tg = {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await sg(this.with.fetch);
+		let e = await cg(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return lg(t, e) || await this.doubt(await ug(t), e), this.show({ service: "there" }), t;
+		return ug(t, e) || await this.doubt(await dg(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await ug(t)
+			offered: await dg(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -10097,7 +10097,7 @@ var Tg = {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new eg(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new tg(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -10137,13 +10137,13 @@ var Tg = {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		return jg(await this.request("POST", "/v1/session/refresh", {
+		return Mg(await this.request("POST", "/v1/session/refresh", {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, n);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(jg(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Mg(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -10163,7 +10163,7 @@ var Tg = {
 		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
 		this.timer = setTimeout(() => {
 			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
-				this.timer = setTimeout(() => this.plan(), Eg);
+				this.timer = setTimeout(() => this.plan(), Dg);
 			});
 		}, Math.max(0, Math.min(e, r) - Date.now()));
 	}
@@ -10171,7 +10171,7 @@ var Tg = {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await ig(e) : ""
+			fingerprint: e ? await ag(e) : ""
 		};
 	}
 	show(e) {
@@ -10180,8 +10180,8 @@ var Tg = {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Ag = (e) => Promise.all(e.map(async (e) => S(await We(e))));
-function jg(e, t, n) {
+}, jg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function Mg(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -10190,13 +10190,13 @@ function jg(e, t, n) {
 	};
 }
 // src/account/name.ts
-var Mg = [
+var Ng = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Ng = [
+], Pg = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -10205,39 +10205,39 @@ var Mg = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Pg(e) {
+function Fg(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Mg), t(Ng)].filter(Boolean).join(" · ");
+	return [t(Ng), t(Pg)].filter(Boolean).join(" · ");
 }
 // src/account/vault.ts
-var Fg = "account";
-async function Ig(e = "sotto") {
+var Ig = "account";
+async function Lg(e = "sotto") {
 	try {
 		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Fg), Rg(await Lg(t));
+		return t.onupgradeneeded = () => t.result.createObjectStore(Ig), zg(await Rg(t));
 	} catch {
-		return zg();
+		return Bg();
 	}
 }
-function Lg(e) {
+function Rg(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function Rg(e) {
+function zg(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Fg, "readwrite", { durability: "strict" });
-		t(i.objectStore(Fg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	}), n = zg();
+		let i = e.transaction(Ig, "readwrite", { durability: "strict" });
+		t(i.objectStore(Ig)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}), n = Bg();
 	return {
-		get: async (t) => await n.get(t) ?? Lg(e.transaction(Fg).objectStore(Fg).get(t)),
+		get: async (t) => await n.get(t) ?? Rg(e.transaction(Ig).objectStore(Ig).get(t)),
 		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
 		delete: async (e) => {
 			await n.delete(e), await t((t) => t.delete(e));
 		}
 	};
 }
-function zg() {
+function Bg() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -10250,7 +10250,7 @@ function zg() {
 	};
 }
 // src/messaging/wire.ts
-var Bg = "/api/v1/messaging", Vg = 65536, Hg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Ug = (e) => e.slice(e.lastIndexOf("@") + 1), Wg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Gg = 3e3, Kg = 5e3, qg = (e, t) => `${e}/${t}`, Jg = class {
+var Vg = "/api/v1/messaging", Hg = 65536, Ug = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Wg = (e) => e.slice(e.lastIndexOf("@") + 1), Gg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Kg = 3e3, qg = 5e3, Jg = (e, t) => `${e}/${t}`, Yg = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10264,17 +10264,17 @@ var Bg = "/api/v1/messaging", Vg = 65536, Hg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: qg(e, t),
+			key: Jg(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Gg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Kg || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(qg(e, t))?.keys() ?? []];
+		return [...this.typists.get(Jg(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10297,13 +10297,13 @@ var Bg = "/api/v1/messaging", Vg = 65536, Hg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = qg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Kg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Jg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), qg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Yg = 3e4, Xg = 4e3, Zg = 6, Qg = /* @__PURE__ */ new Set([
+}, Xg = 3e4, Zg = 4e3, Qg = 6, $g = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10312,26 +10312,26 @@ var Bg = "/api/v1/messaging", Vg = 65536, Hg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), $g = (e, t) => a(e).code === t, e_ = (e) => Qg.has(a(e).code);
-function t_(e) {
-	return Math.min(200 * 2 ** e, Xg) * (.5 + Math.random() / 2);
+]), e_ = (e, t) => a(e).code === t, t_ = (e) => $g.has(a(e).code);
+function n_(e) {
+	return Math.min(200 * 2 ** e, Zg) * (.5 + Math.random() / 2);
 }
-async function $(e) {
+async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!e_(e) || t + 1 === Zg) throw e;
-		await new Promise((e) => setTimeout(e, t_(t)));
+		if (!t_(e) || t + 1 === Qg) throw e;
+		await new Promise((e) => setTimeout(e, n_(t)));
 	}
 }
-var n_ = class {
+var r_ = class {
 	backend;
 	nonce = "";
 	constructor(e) {
 		this.backend = e;
 	}
 	call(e, t, n) {
-		return $(() => this.attempt(e, t, n));
+		return Q(() => this.attempt(e, t, n));
 	}
 	async attempt(e, t, n) {
 		let r = await this.fetch(e, t, n ? {
@@ -10345,8 +10345,8 @@ var n_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Bg + t, {
-			signal: AbortSignal.timeout(Yg),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Vg + t, {
+			signal: AbortSignal.timeout(Xg),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10367,7 +10367,7 @@ var n_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Bg + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Vg + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10377,21 +10377,21 @@ var n_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, r_ = 200, i_ = 320, a_ = 16, o_ = 5e3, s_ = class {
+}, i_ = 200, a_ = 320, o_ = 16, s_ = 5e3, c_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Ug(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Wg(e.backend.account)}`;
 	}
 	async find(e) {
-		return this.remember(await $(() => this.services.backend.agent.findPeople(e)));
+		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= i_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += r_) n.push(...this.remember(await $(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + r_)))));
+		let t = e.filter((e) => e.length <= a_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += i_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + i_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10401,13 +10401,13 @@ var n_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Ug)])].slice(0, a_), n = (e) => t.indexOf(Ug(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Wg)])].slice(0, o_), n = (e) => t.indexOf(Wg(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, o_));
+			}, s_));
 		}
 	}
 	remember(e) {
@@ -10423,53 +10423,6 @@ var n_ = class {
 		});
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
-	}
-}, c_ = class {
-	space;
-	transport;
-	report;
-	position;
-	queue = Promise.resolve();
-	constructor(e, t, n, r) {
-		this.space = e, this.position = t, this.transport = n, this.report = r;
-	}
-	refresh(e) {
-		return this.enqueue(async () => {
-			let t = e && (e.unreachable || e.version >= this.position.version) ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
-			t.version < this.position.version && !t.unreachable && (this.position = {
-				version: t.version,
-				sequence: t.sequence
-			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && !t.unreachable && await this.catchUp();
-		});
-	}
-	receive(e) {
-		return this.enqueue(async () => {
-			e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
-		});
-	}
-	enqueue(e) {
-		let t = this.queue.then(e);
-		return this.queue = t.catch(() => void 0), t;
-	}
-	async catchUp() {
-		let e = /* @__PURE__ */ new Map(), t = {
-			messages: [],
-			version: this.position.version,
-			more: !0
-		};
-		for (; t.more;) {
-			t = await this.transport.call("GET", `/spaces/${this.space.id}/changes?limit=200&after=${t.version}`);
-			for (let n of t.messages) e.set(n.sequence, n);
-		}
-		await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
-	}
-	async apply(e, t) {
-		let n = await this.space.absorb(e), r = this.position.sequence;
-		this.position = {
-			version: t,
-			sequence: Math.max(r, n.at(-1)?.sequence ?? 0)
-		};
-		for (let e of n) this.report(e, e.sequence > r);
 	}
 }, l_ = 2 ** 31, u_ = 4 << 20, d_ = 12, f_ = 255, p_ = (e) => Math.max(1, Math.ceil(e / u_));
 function m_(e) {
@@ -10619,7 +10572,7 @@ function B_(e) {
 	};
 }
 function V_(e) {
-	if (P_(e) > 65536) throw new i("too_large", `a message has at most ${Vg} bytes of ciphertext`);
+	if (P_(e) > 65536) throw new i("too_large", `a message has at most ${Hg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
@@ -10664,13 +10617,240 @@ async function U_(e, t, n) {
 		unreadable: o === "text" && !g && !h
 	};
 }
-// src/messaging/outbox.ts
-var W_ = /* @__PURE__ */ new Set([
+// src/messaging/zip.ts
+var W_ = 65535, G_ = 4294967295, K_ = 20, q_ = 45, J_ = 8, Y_ = 2056, X_;
+function Z_(e, t) {
+	let n = X_ ??= Int32Array.from({ length: 256 }, (e, t) => {
+		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
+		return t;
+	}), r = ~e;
+	for (let e = 0; e < t.length; e++) r = r >>> 8 ^ n[(r ^ t[e]) & 255];
+	return ~r >>> 0;
+}
+var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
+function Q_(e) {
+	let t = e[Symbol.asyncIterator]();
+	return new ReadableStream({
+		async pull(e) {
+			let n = await t.next();
+			n.done ? e.close() : e.enqueue(n.value);
+		},
+		cancel: () => void t.return?.().catch(() => void 0)
+	}, { highWaterMark: 0 });
+}
+async function* $_(e) {
+	let t = e.getReader();
+	try {
+		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
+	} finally {
+		t.cancel().catch(() => void 0);
+	}
+}
+async function* ev(e, t) {
+	let n = $(2, Y_, J_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+	for await (let t of e) {
+		let e = v(t.name), o = y($(4, 67324752), $(2, K_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		yield o;
+		let [s, c, l] = [
+			0,
+			0,
+			0
+		], u = async function* () {
+			for await (let e of t.content) s = Z_(s, e), c += e.length, e.length > 0 && (yield e);
+		};
+		for await (let e of $_(Q_(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= G_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		let d = $(4, 134695760, s, l, c);
+		yield d;
+		let f = a >= G_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? q_ : K_;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, G_)), e, f)), a += o.length + l + d.length;
+	}
+	yield* r, yield tv(r.length, r.reduce((e, t) => e + t.length, 0), a);
+}
+function tv(e, t, n) {
+	let r = Math.min(e, W_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, G_), Math.min(n, G_)), $(2, 0));
+	return e < W_ && t < G_ && n < G_ ? i : y($(4, 101075792), $(8, 44), $(2, q_, q_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+}
+// src/messaging/export.ts
+var nv = 1, rv = "the content cannot be decrypted";
+function iv(e) {
+	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
+}
+var av = (e) => e.length > 0 ? e : void 0;
+async function* ov(e, t = []) {
+	e.done || (yield e.value), yield* t;
+}
+var sv = class {
+	services;
+	directory;
+	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
+	accounts = /* @__PURE__ */ new Set();
+	gaps = 0;
+	constructor(e, t) {
+		this.services = e, this.directory = t;
+	}
+	write(e, t) {
+		return Q_(ev(this.listEntries(e, t), this.started));
+	}
+	async *listEntries(e, t) {
+		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
+			done: i.length,
+			total: r.length,
+			gaps: this.gaps
+		});
+		for (let e of r) {
+			a();
+			let t = {
+				id: e.id,
+				members: [],
+				messages: 0
+			}, n = /* @__PURE__ */ new Map();
+			yield {
+				name: `spaces/${e.id}/messages.jsonl`,
+				content: this.readSpace(e, t, n)
+			};
+			for (let [r, i] of n) {
+				let n = this.readFile(e, i, (e) => {
+					t.failedFiles = {
+						...t.failedFiles,
+						[r]: e
+					};
+				}), a = await n.next();
+				t.failedFiles?.[r] || (yield {
+					name: r,
+					content: ov(a, n)
+				});
+			}
+			t.error && this.gaps++, i.push(t);
+		}
+		let o = (await this.directory.lookUp(...[...this.accounts.add(n)].sort())).map((e) => ({
+			account: e.account,
+			name: e.name,
+			email: e.email
+		})), s = {
+			format: nv,
+			account: n,
+			exported: this.started.toJSON().replace(".000", ""),
+			spaces: i,
+			people: o
+		};
+		yield {
+			name: "export.json",
+			content: ov({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+		}, a();
+	}
+	async *readSpace(e, t, n) {
+		let { transport: r, backend: { keyring: i } } = this.services;
+		try {
+			await Q(async () => e.update(await r.attempt("GET", `/spaces/${e.id}`)));
+			let { title: a, titleUnreadable: o, peer: s } = e.info;
+			Object.assign(t, {
+				title: a || void 0,
+				peer: s || void 0,
+				error: o ? rv : void 0
+			}), t.members = (await e.members.list()).map(({ account: e }) => e);
+			for (let e of t.members) this.accounts.add(e);
+			for (let a = 0, o = !0; o;) {
+				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => U_(i, e.resource, t))));
+				yield v(c.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += c.length, a = c.at(-1)?.sequence ?? 0, o = s.more && c.length > 0;
+			}
+		} catch (e) {
+			if (!["forbidden", "not_found"].includes(a(e).code)) throw e;
+			t.error = "the account is no longer a member";
+		}
+	}
+	async *readFile(e, t, n) {
+		try {
+			yield* $_(e.files.open(t));
+		} catch (e) {
+			let { code: t, message: r } = a(e);
+			if (t_(e) || t === "unauthorized") throw e;
+			this.gaps++, n(r);
+		}
+	}
+	convertMessage(e, t, n) {
+		let { sequence: r, kind: a, sender: o, created: s, thread: c, revision: l, deleted: u, content: d, accounts: f, reactions: p } = t;
+		if (!Number.isSafeInteger(r)) throw new i("sealed", "malformed sequence number");
+		for (let e of a === "text" ? [o] : [o, ...f]) this.accounts.add(e);
+		t.unreadable && this.gaps++;
+		let m = (d?.files ?? []).map((t, i) => {
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${iv(t.name)}`;
+			return n.set(a, t), {
+				name: t.name,
+				type: t.type || void 0,
+				size: t.size,
+				path: a
+			};
+		});
+		return {
+			sequence: r,
+			kind: a,
+			sender: o,
+			created: s,
+			thread: c || void 0,
+			revision: l || void 0,
+			deleted: u || void 0,
+			text: d?.text || void 0,
+			meeting: d?.meeting,
+			accounts: av(f),
+			reactions: p.size > 0 ? Object.fromEntries(p) : void 0,
+			files: av(m),
+			error: t.unreadable ? rv : void 0
+		};
+	}
+}, cv = class {
+	space;
+	transport;
+	report;
+	position;
+	queue = Promise.resolve();
+	constructor(e, t, n, r) {
+		this.space = e, this.position = t, this.transport = n, this.report = r;
+	}
+	refresh(e) {
+		return this.enqueue(async () => {
+			let t = e && (e.unreachable || e.version >= this.position.version) ? e : await this.transport.call("GET", `/spaces/${this.space.id}`);
+			t.version < this.position.version && !t.unreachable && (this.position = {
+				version: t.version,
+				sequence: t.sequence
+			}, this.space.rewind(t)), await this.space.update(t), t.version > this.position.version && !t.unreachable && await this.catchUp();
+		});
+	}
+	receive(e) {
+		return this.enqueue(async () => {
+			e.version === this.position.version + 1 ? await this.apply([e], e.version) : e.version > this.position.version && await this.catchUp();
+		});
+	}
+	enqueue(e) {
+		let t = this.queue.then(e);
+		return this.queue = t.catch(() => void 0), t;
+	}
+	async catchUp() {
+		let e = /* @__PURE__ */ new Map(), t = {
+			messages: [],
+			version: this.position.version,
+			more: !0
+		};
+		for (; t.more;) {
+			t = await this.transport.call("GET", `/spaces/${this.space.id}/changes?limit=200&after=${t.version}`);
+			for (let n of t.messages) e.set(n.sequence, n);
+		}
+		await this.apply([...e.values()].sort((e, t) => e.sequence - t.sequence), t.version);
+	}
+	async apply(e, t) {
+		let n = await this.space.absorb(e), r = this.position.sequence;
+		this.position = {
+			version: t,
+			sequence: Math.max(r, n.at(-1)?.sequence ?? 0)
+		};
+		for (let e of n) this.report(e, e.sequence > r);
+	}
+}, lv = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), G_ = class {
+]), uv = class {
 	store;
 	submit;
 	changed;
@@ -10716,7 +10896,7 @@ var W_ = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (e_(e) || W_.has(n)) throw e;
+				if (t_(e) || lv.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10732,14 +10912,43 @@ var W_ = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, t_(t.failures++));
+		}, n_(t.failures++));
 	}
-}, K_ = "[\\p{Script=Latin}\\p{Nd}]", q_ = RegExp(`^${K_}`, "u"), J_ = RegExp(`${K_}$`, "u"), Y_ = /[^][\p{M}\uff9e\uff9f]*/gu, X_ = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Z_ = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Q_(e, t) {
-	let n = t.map(X_).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (q_.test(e) ? `(?<!${K_})` : "") + Z_(e) + (J_.test(e) ? `(?!${K_})` : ""));
+}, dv = class {
+	transport;
+	constructor(e) {
+		this.transport = e;
+	}
+	async subscribe({ pushManager: e }) {
+		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
+			throw e_(e, "not_found") ? new i("no_push") : e;
+		}), n = C(t), r;
+		try {
+			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
+			t && i.join() !== n.join() && await t.unsubscribe(), r = await e.subscribe({
+				userVisibleOnly: !0,
+				applicationServerKey: n
+			});
+		} catch (e) {
+			throw new i("push_failed", String(e));
+		}
+		let { endpoint: a, keys: o } = r.toJSON();
+		await this.transport.call("PUT", "/push/subscription", {
+			endpoint: a,
+			keys: o
+		});
+	}
+	async unsubscribe() {
+		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
+			if (!e_(e, "not_found")) throw e;
+		});
+	}
+}, fv = "[\\p{Script=Latin}\\p{Nd}]", pv = RegExp(`^${fv}`, "u"), mv = RegExp(`${fv}$`, "u"), hv = /[^][\p{M}\uff9e\uff9f]*/gu, gv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), _v = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function vv(e, t) {
+	let n = t.map(gv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (pv.test(e) ? `(?<!${fv})` : "") + _v(e) + (mv.test(e) ? `(?!${fv})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Y_)) for (r += X_(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(hv)) for (r += gv(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -10753,31 +10962,32 @@ function Q_(e, t) {
 	}
 	return a;
 }
-function $_(e, t) {
-	let n = X_(e), r = X_(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (q_.test(e) ? `(?<!${K_})` : "") + Z_(e) + (J_.test(e) ? `${K_}*` : "");
+function yv(e, t) {
+	let n = gv(e), r = gv(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (pv.test(e) ? `(?<!${fv})` : "") + _v(e) + (mv.test(e) ? `${fv}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var ev = 1024, tv = 50;
-async function nv(e, t, n) {
+var bv = 1024, xv = 50;
+async function Sv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > ev) throw new i("too_large", `a query has at most ${ev} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > tv) throw new i("bad_request", `limit must be 1 to ${tv}`);
+	if (new TextEncoder().encode(r).length > bv) throw new i("too_large", `a query has at most ${bv} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > xv) throw new i("bad_request", `limit must be 1 to ${xv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return wv(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await rv(e, t, {
+		if ((await e.list()).includes("search")) return await Cv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!$g(e, "no_consent")) throw e;
+		if (!e_(e, "no_consent")) throw e;
 	}
-	return iv(t, n, a);
+	return wv(t, n, a);
 }
-async function rv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Cv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -10799,12 +11009,12 @@ async function rv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function iv(e, t, n) {
+function wv(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = $_([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = yv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -10821,7 +11031,7 @@ function iv(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var av = 429e5, ov = class {
+var Tv = 429e5, Ev = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -10832,7 +11042,7 @@ var av = 429e5, ov = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return $(() => r().catch((e) => $g(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => e_(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -10842,8 +11052,8 @@ var av = 429e5, ov = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > av) throw new i("stale_channel");
-			let c = wr(), f = {
+			if (s < 0 || s > Tv) throw new i("stale_channel");
+			let c = Tr(), f = {
 				resource: l,
 				key: u,
 				sender: o,
@@ -10869,7 +11079,7 @@ var av = 429e5, ov = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw $g(e, "stale_channel") && c(), e;
+			throw e_(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -10883,7 +11093,7 @@ var av = 429e5, ov = class {
 			createdAt: Date.now()
 		};
 	}
-}, sv = "/events", cv = 2e4, lv = 3e4, uv = class {
+}, Dv = "/events", Ov = 2e4, kv = 3e4, Av = class {
 	url;
 	transport;
 	listener;
@@ -10894,7 +11104,7 @@ var av = 429e5, ov = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Bg + sv, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Vg + Dv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -10902,7 +11112,7 @@ var av = 429e5, ov = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(cv, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Ov, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -10919,12 +11129,12 @@ var av = 429e5, ov = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(t_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(n_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(cv, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", sv, e).catch(() => null);
+		this.schedule(Ov, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Dv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -10935,43 +11145,43 @@ var av = 429e5, ov = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(t_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(n_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(lv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(kv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, dv = 6e5;
-async function fv({ signal: e, waiting: t }, n) {
+}, jv = 6e5;
+async function Mv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(dv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(jv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!e_(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, t_(r)));
+		if (!t_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, n_(r)));
 	}
 	throw new i("cancelled");
 }
-var pv = class {
+var Nv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await fv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Mv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
 			if (r?.(Math.min(e.size, s * u_)), s >= p_(e.size)) return;
 			let o = await t.slice(s * u_, (s + 1) * u_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
 			}), c = await w_(e, s, o);
-			await fv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			await Mv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -10979,7 +11189,7 @@ var pv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await fv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Mv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
 		return T_(e, t, new Uint8Array(r));
@@ -10987,19 +11197,19 @@ var pv = class {
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, mv = "image/jpeg", hv = 640, gv = .8, _v = 50 << 20;
-async function vv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > _v) return null;
+}, Pv = "image/jpeg", Fv = 640, Iv = .8, Lv = 50 << 20;
+async function Rv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Lv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, hv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Fv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: mv,
-				quality: gv
+				type: Pv,
+				quality: Iv
 			})
 		};
 	} catch {
@@ -11008,7 +11218,7 @@ async function vv(e) {
 		t?.close();
 	}
 }
-function yv(e) {
+function zv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11027,7 +11237,7 @@ function yv(e) {
 	return null;
 }
 // src/messaging/upload.ts
-var bv = class {
+var Bv = class {
 	name;
 	size;
 	host;
@@ -11083,7 +11293,7 @@ var bv = class {
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
 		if (this.size > l_) throw new i("file_too_large", `a file has at most ${l_} bytes`);
-		let r = await this.storeFile(e), a = await vv(this.source);
+		let r = await this.storeFile(e), a = await Rv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
 			...m_(a.image.size),
 			width: a.width,
@@ -11100,16 +11310,16 @@ var bv = class {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!$g(e, "upload_missing")) throw e;
+			if (!e_(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
 		return this.file = m_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, xv = "sotto.upload ", Sv = 1728e5, Cv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, Vv = "sotto.upload ", Hv = 1728e5, Uv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), wv = class {
+]), Wv = class {
 	backend;
 	writer;
 	resource;
@@ -11120,15 +11330,15 @@ var bv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(xv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Vv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Sv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Hv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Cv(e) ? y_(i) : null;
+					}, a.sealed), o = i?.source === Uv(e) ? y_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11142,9 +11352,9 @@ var bv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Cv(t)
+					source: Uv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(xv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(Vv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11155,22 +11365,22 @@ var bv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(xv + e);
+			localStorage.removeItem(Vv + e);
 		} catch {}
 	}
-}, Tv = 50, Ev = 3e5, Dv = class {
+}, Gv = 50, Kv = 3e5, qv = class {
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
 		this.host = {
 			changed: n,
-			chunks: new pv(t, r.id),
-			log: new wv(e, i, Wg(r)),
+			chunks: new Nv(t, r.id),
+			log: new Wv(e, i, Gg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new bv(this.host, e);
+		return new Bv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
@@ -11184,9 +11394,9 @@ var bv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Ev) }), r = yv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Kv) }), r = zv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: mv });
+		let a = new Blob([n], { type: Pv });
 		return this.cachePreview(e.id, a), a;
 	}
 	noteQueued(e = []) {
@@ -11194,13 +11404,13 @@ var bv = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Tv && this.previews.delete(n);
+		n && this.previews.size > Gv && this.previews.delete(n);
 	}
-}, Ov = 1e4;
-function kv({ authId: e }, t) {
+}, Jv = 1e4;
+function Yv({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Av = class {
+var Xv = class {
 	services;
 	space;
 	repairMembers;
@@ -11214,14 +11424,14 @@ var Av = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Wg(this.space),
+				resource: Gg(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw $g(e, "stale_epoch") && this.forgetKey(), e;
+				throw e_(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11230,20 +11440,20 @@ var Av = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Ov) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Jv) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Ug).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Wg(t)), c = t.domain === Ug(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Wg(t)));
+		if (t.peer && ![t.peer, r.account].map(Wg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Gg(t)), c = t.domain === Wg(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Gg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(kv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Yv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, jv = class {
+}, Zv = class {
 	services;
 	space;
 	writer;
@@ -11261,12 +11471,12 @@ var Av = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = Ug(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Ug(t) !== e) ?? !1;
+		let e = Wg(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Wg(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: kv(e, this.space),
+			account: Yv(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11288,7 +11498,7 @@ var Av = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !$g(n, e)) throw n;
+			if (!t || !e_(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11296,21 +11506,21 @@ var Av = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Ug(this.services.backend.account);
+		return this.space.domain !== Wg(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) Ug(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) Wg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await $(() => this.services.backend.kms.resource(Wg(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(Gg(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
@@ -11324,22 +11534,22 @@ var Av = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => kv(e, this.space)));
-		await $(() => this.services.backend.kms.authorize(Wg(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => Yv(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(Gg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!e_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!t_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
-		await $(async () => {
-			let n = (await t.resource(Wg(this.space))).authorizations.find((t) => kv(t, this.space) === e);
+		await Q(async () => {
+			let n = (await t.resource(Gg(this.space))).authorizations.find((t) => Yv(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11347,10 +11557,10 @@ var Av = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Ug(e.account) === this.space.domain);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Wg(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, Mv = class {
+}, Qv = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11398,7 +11608,7 @@ var Av = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, Nv = class {
+}, $v = class {
 	id;
 	resource;
 	members;
@@ -11415,10 +11625,10 @@ var Av = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Wg(t), this.path = `/spaces/${t.id}`, this.writer = new Av(e, t, () => this.members.list()), this.members = new jv(e, t, this.writer), this.files = new Dv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Gg(t), this.path = `/spaces/${t.id}`, this.writer = new Xv(e, t, () => this.members.list()), this.members = new Zv(e, t, this.writer), this.files = new qv(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Ug(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Wg(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -11439,7 +11649,7 @@ var Av = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Mv((t) => this.history({
+		let t = this.timelines.get(e) ?? new Qv((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11462,7 +11672,7 @@ var Av = class {
 		};
 		V_(n);
 		let r = e.revision + 1;
-		return this.absorbOne(await $(this.writer.prepare({
+		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
 			message: e.id,
 			thread: e.thread,
@@ -11482,10 +11692,10 @@ var Av = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await $(t.length === 0 ? n : this.writer.prepare(H_(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(H_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
-		return $(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
+		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
 			epoch: t,
 			content: e
 		})));
@@ -11552,7 +11762,7 @@ var Av = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => $(() => U_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => U_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11579,14 +11789,15 @@ var Av = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, Pv = (e) => e.map((e) => ({
+}, ey = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), Fv = class e {
+})), ty = class e {
 	account;
 	directory;
 	outbox;
 	activity;
+	push;
 	services;
 	socket;
 	channel;
@@ -11605,20 +11816,20 @@ var Av = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new n_(e),
+			transport: new r_(e),
 			changed: t
-		}, this.channel = new ov(this.services), this.directory = new s_(this.services), this.outbox = new G_(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new uv(e.origin, this.services.transport, {
+		}, this.channel = new Ev(this.services), this.push = new dv(this.services.transport), this.directory = new c_(this.services), this.outbox = new uv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Av(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Jg(this.socket, t);
+		}), this.activity = new Yg(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw $g(e, "not_found") ? new i("no_messaging") : e;
+			throw e_(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -11637,11 +11848,11 @@ var Av = class {
 		return this.followers.get(e)?.space;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await $(() => r.createResource({
+		let { kms: r, keyring: i } = this.services.backend, { uri: a, currentKeyUri: o = "" } = await Q(() => r.createResource({
 			authIds: t,
 			moderated: n,
 			count: 1
-		})), s = await $(() => i.seal({
+		})), s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
 			key: o,
@@ -11652,13 +11863,13 @@ var Av = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: Pv(t)
+			members: ey(t)
 		});
 	}
 	async openDirect(e) {
 		let t = this.spaces.find((t) => t.info.peer === e);
 		if (t) return t;
-		let { uri: n } = await $(() => this.services.backend.kms.createResource({
+		let { uri: n } = await Q(() => this.services.backend.kms.createResource({
 			authIds: [e],
 			moderated: !0,
 			count: 1
@@ -11666,12 +11877,12 @@ var Av = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: Pv([e])
+			members: ey([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
 		V_(n);
-		let r = wr();
+		let r = Tr();
 		return await this.outbox.add({
 			id: r,
 			space: e.id,
@@ -11681,7 +11892,10 @@ var Av = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return nv(this.channel, this.spaces, e);
+		return Sv(this.channel, this.spaces, e);
+	}
+	export(e) {
+		return new sv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11722,8 +11936,8 @@ var Av = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Hg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new Nv(this.services, e), r = new c_(n, this.started ? {
+		if (!Ug(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new $v(this.services, e), r = new cv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11760,11 +11974,11 @@ var Av = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), t_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), n_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			$g(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			e_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -11780,7 +11994,7 @@ var Av = class {
 			}
 		}
 	}
-}, Iv = 4096, Lv = class {
+}, ny = 4096, ry = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -11807,7 +12021,7 @@ var Av = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Iv && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= ny && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
 			key: await M_(t)
 		})), i.set(e, o));
@@ -11819,7 +12033,7 @@ var Av = class {
 			throw t;
 		}
 	}
-}, Rv = class {
+}, iy = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -11879,21 +12093,21 @@ var Av = class {
 	}
 };
 // sdk/src/messaging.ts
-async function zv({ server: e, credentials: t, identityFingerprint: n }) {
-	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Ig(a);
+async function ay({ server: e, credentials: t, identityFingerprint: n }) {
+	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Lg(a);
 	if (n) {
-		let e = await c.get("trust") ?? await sg(s);
+		let e = await c.get("trust") ?? await cg(s);
 		if (!e) throw new i("no_accounts");
-		await c.put("trust", await og(e, n));
+		await c.put("trust", await sg(e, n));
 	}
 	let l = new BroadcastChannel(a), u = {
-		state: Tg,
+		state: Eg,
 		device: "",
 		client: null
-	}, d = new kg({
+	}, d = new Ag({
 		origin: r,
 		vault: c,
-		deviceName: Pg(navigator.userAgent),
+		deviceName: Fg(navigator.userAgent),
 		fetch: s,
 		alone: o("account"),
 		tell: () => l.postMessage(""),
@@ -11906,12 +12120,12 @@ async function zv({ server: e, credentials: t, identityFingerprint: n }) {
 		await d.signIn(e, n);
 	}
 	u.device = u.state.device;
-	let f = await Fv.start({
+	let f = await ty.start({
 		origin: r,
 		agent: d,
 		account: await d.accountName(),
-		keyring: new Lv(() => d.keys()),
-		outbox: new Rv(c, o("outbox")),
+		keyring: new ry(() => d.keys()),
+		outbox: new iy(c, o("outbox")),
 		kms: {
 			resource: async (e) => (await d.keys()).resource(e),
 			createResource: async (e) => (await d.keys()).createResource(e),
@@ -11923,4 +12137,4 @@ async function zv({ server: e, credentials: t, identityFingerprint: n }) {
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
 	return f;
 }
-export { i as Failure, mg as Meeting, r as SottoRoom, zv as connectMessaging, pg as join, Q_ as locateMatches };
+export { i as Failure, hg as Meeting, r as SottoRoom, ay as connectMessaging, mg as join, vv as locateMatches };
