@@ -135,6 +135,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		*out.Authorization, out.Current, err = resources.Deauthorize(ctx, who, r.Object)
 	case wire.OpWithdrawals:
 		out.Withdrawn, out.Last, err = resources.Withdrawals(ctx, who, r.After)
+	case wire.OpCreateDisclosure:
+		out.Status, err = wire.StatusCreated, s.approveDisclosure(ctx, who, *r.Disclosure)
 	default:
 		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}

@@ -134,6 +134,8 @@ type Parts struct {
 	Peers     *x509.CertPool // who certifies other KMSes; nil: none may ask
 	Log       *slog.Logger   // [discards]
 	Consents  Consents       // nil: a ping reports no consent
+
+	Disclosures Disclosures // nil: all are refused
 }
 
 // Server is a KMS. All methods may be called from any goroutine.

@@ -15,7 +15,7 @@ import (
 
 type kmsConsent struct {
 	kmsOpsFlags
-	Type    string `arg:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant or recorder."`
+	Type    string `arg:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant, recorder, archive or dlp."`
 	Allowed string `arg:"" enum:"on,off" help:"on grants access, off revokes it."`
 }
 
@@ -48,7 +48,7 @@ type (
 	kmsServicesAdd  struct {
 		kmsOpsFlags
 		Name    string `arg:"" help:"Name of the service in the audit log."`
-		Type    string `required:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant or recorder."`
+		Type    string `required:"" help:"Service type: media, documents, api, index, ediscovery, calendar, interop, assistant, recorder, archive or dlp."`
 		KeyFile string `required:"" placeholder:"FILE" help:"File with the service's private key; created if it does not exist. Give it only to the service."`
 	}
 	kmsServicesAgree struct {

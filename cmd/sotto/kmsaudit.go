@@ -8,7 +8,26 @@ import (
 )
 
 type kmsAudit struct {
-	Verify kmsVerify `cmd:"" help:"Check that no audit record was changed, removed, reordered or truncated. The KMS may be running."`
+	Verify kmsVerify    `cmd:"" help:"Check that no audit record was changed, removed, reordered or truncated. The KMS may be running."`
+	List   kmsAuditList `cmd:"" help:"Print an organization's audit records as JSON lines. The KMS may be running."`
+}
+
+type kmsAuditList struct {
+	kmsStorageFlags
+	Organization string `arg:"" help:"Domain of the organization."`
+	Event        string `help:"Print only the events that begin with this, such as disclosure." placeholder:"PREFIX"`
+	After        int64  `help:"Print only the records after this row number." placeholder:"ROW"`
+}
+
+// Run prints the records, oldest first.
+func (c kmsAuditList) Run(env environment) error {
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	in, err := c.locate(env)
+	if err != nil {
+		return err
+	}
+	return kmsserver.ListAudit(ctx, kmsserver.ListConfig{Data: in.Dir, Database: in.Database, Domain: c.Organization, EventPrefix: c.Event, After: c.After}, env.out)
 }
 
 type kmsVerify struct {

@@ -2,8 +2,8 @@
 //
 // There is one hash chain per organisation and one, named "", for the KMS itself. Sink forwards
 // records to the organisation's syslog; Spool holds them in a file while the database is
-// unavailable. The log contains no content or keys, but it does contain user IDs and is as
-// confidential as a member list.
+// unavailable. The log contains no messages or keys, but it does contain user IDs and the queries of
+// compliance officers, and is as confidential as those.
 //
 // Guarantees:
 //   - A record is written in the transaction that it describes: no key is released before its

@@ -27,11 +27,13 @@ const (
 	Interop   Service = "interop"    // messaging and presence of other systems
 	Assistant Service = "assistant"  // automation
 	Recorder  Service = "recorder"   // the recording connector: creates escrow keys and fetches none
+	Archive   Service = "archive"    // the events API for external archives
+	DLP       Service = "dlp"        // data loss prevention
 )
 
 // Services are all types.
 func Services() []Service {
-	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder}
+	return []Service{Media, Documents, API, Index, Discovery, Calendar, Interop, Assistant, Recorder, Archive, DLP}
 }
 
 var (

@@ -26,6 +26,7 @@ const (
 	OpCreateAuthorization    // let users in; they see what was before
 	OpDeleteAuthorization    // let a user in no more; the resource gets a new current key
 	OpWithdrawals            // learn what users of the asking KMS's domain have lost
+	OpCreateDisclosure       // verify a compliance officer's role and audit the request
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -52,6 +53,7 @@ var ops = [...]op{
 	OpCreateAuthorization: {method: "create", collection: "authorizations", required: []string{"resourceUri", "authIds"}, allowed: []string{"role"}},
 	OpDeleteAuthorization: {method: "delete", collection: "authorizations", object: true},
 	OpWithdrawals:         {method: "retrieve", collection: "withdrawals", allowed: []string{"after"}},
+	OpCreateDisclosure:    {method: "create", collection: "disclosures", required: []string{"disclosure"}},
 }
 
 // String returns the method and the shape of the uri.
@@ -91,6 +93,8 @@ type Request struct {
 	User         string    // whom another KMS asks for
 	Beyond       URI       // of a resource's authorizations, those that come after this one
 	After        int       // number that the last answer about withdrawals had; 0: none yet
+
+	Disclosure *Disclosure
 }
 
 // Client says who holds the channel: a user or service by a token and the key it is bound to, or another KMS by its certificate.
@@ -142,6 +146,10 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	w.member("userId", r.User)
 	w.uri("afterUri", r.Beyond)
 	w.count("after", r.After)
+	if r.Disclosure != nil {
+		w.name("disclosure")
+		r.Disclosure.append(&w)
+	}
 	w.raw("}")
 	out := w.pad(begin)
 	if _, refusal := ParseRequest(out[begin:], host); refusal != nil {
@@ -233,6 +241,9 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			r.Beyond = c.uri(name, Authorizations)
 		case "after":
 			r.After = c.integer(name, maxNumber)
+		case "disclosure":
+			r.Disclosure = &Disclosure{}
+			c.disclosure(r.Disclosure)
 		default:
 			c.fail("unknown request member")
 		}

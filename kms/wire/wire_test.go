@@ -70,6 +70,7 @@ func requests() map[string]*Request {
 		"authorize":     {ID: "r11", Op: OpCreateAuthorization, Resource: uri(Resources, 1), AuthIDs: []string{"u_dan"}, Role: Moderator},
 		"deauthorize":   {ID: "r12", Op: OpDeleteAuthorization, Object: uri(Authorizations, 1)},
 		"withdrawals":   {ID: "r13", Op: OpWithdrawals, After: 1234},
+		"disclosure":    {ID: "r14", Op: OpCreateDisclosure, Disclosure: &Disclosure{User: "u1", Token: NewBearer("token"), Action: "search", Detail: `{"text":"合併"}`}},
 	}
 }
 

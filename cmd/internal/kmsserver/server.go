@@ -150,6 +150,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	server, err = kms.New(kms.Config{Host: c.Domain}, kms.Parts{
 		Keys: keys, Resources: keys, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
+		Disclosures: keyring.DisclosureLog{Keyring: keys},
 	}, identity)
 	if err != nil {
 		return err
