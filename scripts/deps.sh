@@ -53,6 +53,7 @@ fi
 
 if [ "${1:-}" = messaging ]; then
   apt_packages+=(sqlite3) # backdates messages
+  apt_packages+=(poppler-utils libreoffice-writer) # document previews
   [ -x .tools/seaweedfs/bin/weed ] || micromamba create -q -y -p "$PWD/.tools/seaweedfs" -c conda-forge seaweedfs ||
     echo "deps: SeaweedFS needs micromamba and conda-forge; the tests with S3 are skipped" >&2
 fi

@@ -255,6 +255,8 @@ func (w *Watcher) handle(ctx context.Context, e wire.Event) error {
 		w.stale = true
 	case wire.TypeRead:
 		w.pending = append(w.pending, &ReadEvent{e.Space, e.Account, e.Sequence})
+	case wire.TypePreview:
+		w.pending = append(w.pending, &PreviewEvent{e.Space, e.Sequence})
 	case wire.TypeTyping:
 		w.pending = append(w.pending, &TypingEvent{e.Space, e.Account, e.Thread})
 	case wire.TypePresence:

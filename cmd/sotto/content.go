@@ -33,6 +33,9 @@ type contentCommand struct {
 	Enable contentEnable `cmd:"" help:"Consent to a plaintext service, such as search, and create its KMS account. Two officers must each run this."`
 	Status contentStatus `cmd:"" help:"Show the state of each service of a running content process."`
 	Serve  contentServe  `cmd:"" help:"Run the content process apart from the appliance. It can decrypt every message of the organization."`
+
+	DLP     contentDLP     `cmd:"" name:"dlp" help:"Manage the data loss prevention (DLP) providers that check messages."`
+	Confine contentConfine `cmd:"" hidden:"" help:"Run a document converter in its sandbox. The preview service uses this."`
 }
 
 type contentServe struct {

@@ -2,6 +2,9 @@ package main
 
 import (
 	"github.com/sotto-edge/sotto/cmd/internal/content"
+	"github.com/sotto-edge/sotto/cmd/internal/content/dlp"
+	"github.com/sotto-edge/sotto/cmd/internal/content/officer"
+	"github.com/sotto-edge/sotto/cmd/internal/content/preview"
 	"github.com/sotto-edge/sotto/cmd/internal/content/search"
 )
 
@@ -9,5 +12,9 @@ import (
 func listContentServices() []content.Definition {
 	return []content.Definition{
 		search.Definition,
+		officer.Discovery,
+		officer.Archive,
+		dlp.Definition,
+		preview.Definition,
 	}
 }

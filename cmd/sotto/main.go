@@ -46,6 +46,8 @@ type commands struct {
 	Config    configCommand    `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
 	Version   versionCommand   `cmd:"" help:"Print the version and the revision. The same as --version."`
 
+	Compliance complianceCommand `cmd:"" help:"Search, export and archive messages, and list DLP alerts, as a compliance officer."`
+
 	Unit          unitCommand          `cmd:"" help:"Run the appliance's services as systemd units, each as its own user. The Debian package uses this."`
 	Kube          kubeCommand          `cmd:"" help:"Prepare the secrets and the pods of the Helm chart."`
 	Completion    completionCommand    `cmd:"" help:"Print the completion script for a shell."`

@@ -54,6 +54,7 @@ func openMessaging(a *appliance) (err error) {
 	if err != nil {
 		return err
 	}
+	journal := openJournal(a, &service, m.policy)
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log, Federation: peers.hooks(),
@@ -65,6 +66,7 @@ func openMessaging(a *appliance) (err error) {
 	if notifications != nil {
 		notifications.Register(m.server)
 	}
+	registerCompliance(a, m, operations.Spaces, journal)
 	mux := http.NewServeMux()
 	mux.Handle(wire.BasePath+"/", m.server)
 	peers.mount(mux, m.server, operations)

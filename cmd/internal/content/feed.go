@@ -28,6 +28,7 @@ const (
 type feedReader struct {
 	name    string
 	env     Env
+	read    contentlink.Procedure[contentlink.Cursor, contentlink.Batch]
 	consume func(context.Context, contentlink.Batch) error
 	wake    chan struct{}
 
@@ -38,7 +39,7 @@ type feedReader struct {
 }
 
 func newFeedReader(name string, env Env, consume func(context.Context, contentlink.Batch) error) *feedReader {
-	return &feedReader{name: name, env: env, consume: consume, wake: make(chan struct{}, 1), pending: map[string]struct{}{}}
+	return &feedReader{name: name, env: env, read: contentlink.ReadChanges, consume: consume, wake: make(chan struct{}, 1), pending: map[string]struct{}{}}
 }
 
 // update changes the state and wakes deliverRounds.
@@ -133,7 +134,7 @@ func (f *feedReader) scanPending(ctx context.Context) error {
 
 func (f *feedReader) deliverBatch(ctx context.Context, space string) error {
 	cursor := contentlink.Cursor{Service: f.name, Space: space}
-	batch, err := contentlink.ReadChanges.Call(ctx, f.env.Core, cursor)
+	batch, err := f.read.Call(ctx, f.env.Core, cursor)
 	if contentlink.HasCode(err, wire.CodeNotFound) {
 		return nil
 	}

@@ -8,7 +8,7 @@
 //     canceled and its keys are erased.
 //   - The account of a request is authenticated by the KMS, not by the appliance, and the appliance can
 //     neither read nor forge a request or a response.
-//   - The process stores nothing but the keys of its accounts, so several may run at once.
+//   - The process stores nothing but its keys and configuration, so several may run at once.
 package content
 
 import (

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
+	"github.com/sotto-edge/sotto/internal/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/messaging/federation"
@@ -74,7 +75,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
-			contentlink.Domain, federation.Domain, index.Domain, push.Domain,
+			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain,
 		},
 	}
 }

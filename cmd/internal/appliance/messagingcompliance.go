@@ -1,0 +1,73 @@
+package appliance
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/activity"
+	"github.com/sotto-edge/sotto/internal/messaging/api"
+	"github.com/sotto-edge/sotto/internal/messaging/compliance"
+	"github.com/sotto-edge/sotto/internal/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/obs"
+)
+
+const (
+	dlpAlertEvent  = "dlp.alert"
+	backlogTimeout = 2 * time.Second
+)
+
+// openJournal makes the journal of archives and DLP providers follow the changes of messages.
+func openJournal(a *appliance, service *spaces.Config, policy *messagingPolicy) *compliance.Journal {
+	journal := compliance.NewJournal(service.Database, a.log)
+	service.Observers = append(service.Observers, journal.Observe)
+	policy.eraser.Hooks = append(policy.eraser.Hooks, journal.Erase)
+	obs.Expose(a.metrics, "sotto_messaging", func() (compliance.Backlog, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), backlogTimeout)
+		defer cancel()
+		return journal.MeasureBacklog(ctx)
+	})
+	a.group.Go("messaging journal", journal.Run)
+	return journal
+}
+
+// registerCompliance serves the eDiscovery, archive, DLP and preview services and their users.
+func registerCompliance(a *appliance, m *messaging, editor spaces.Spaces, journal *compliance.Journal) {
+	link, log := &m.content.hub.Core, a.meetings.activity
+	alerts := &compliance.Alerts{Database: a.meetings.database, Spaces: editor, Announce: a.meetings.announceDLPAlert}
+	compliance.RegisterScan(link, a.meetings.database)
+	journal.Register(link)
+	alerts.Register(link)
+	m.files.RegisterLink(link, editor)
+	m.files.RegisterPreviews(m.server)
+	obs.Expose(a.metrics, "sotto_messaging_dlp", func() (compliance.AlertStats, error) { return alerts.Stats(), nil })
+	api.Register(m.server, api.Operation("list-alerts", http.MethodGet, "/alerts", "List the DLP alerts (compliance officers)"),
+		func(ctx context.Context, officer string, in *struct {
+			api.Paged
+			After string `query:"after" pattern:"^[A-Za-z0-9]{0,32}$" doc:"ID of the last alert on the previous page."`
+		},
+		) (*api.Body[wire.Alerts], error) {
+			return runAsComplianceOfficer(ctx, log, "list-alerts", "", func() (wire.Alerts, error) {
+				return alerts.List(ctx, wire.DomainOf(officer), in.After, in.Limit)
+			})
+		})
+	api.Register(m.server, api.Operation("list-feeds", http.MethodGet, "/feeds", "List the archives and DLP providers (compliance officers)"),
+		func(ctx context.Context, officer string, _ *struct{}) (*api.Body[wire.Feeds], error) {
+			return runAsComplianceOfficer(ctx, log, "list-feeds", "", func() (wire.Feeds, error) { return journal.ListFeeds(ctx, wire.DomainOf(officer)) })
+		})
+}
+
+func (m *meetings) announceDLPAlert(alert wire.Alert) error {
+	if m.webhooks != nil {
+		if err := m.webhooks.Send(dlpAlertEvent, alert.Time, alert); err != nil {
+			return err
+		}
+	}
+	m.activity.Add(activity.Entry{
+		Kind: activity.Security, Event: dlpAlertEvent, Actor: alert.Sender, Object: fmt.Sprintf("%s/%d", alert.Space, alert.Sequence),
+		Reason: fmt.Sprintf("%s by %s, rule %q", alert.Action, alert.Provider, alert.Rule),
+	})
+	return nil
+}

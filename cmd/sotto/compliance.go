@@ -1,0 +1,234 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+const signInTimeout = time.Minute
+
+// opaqueAccount tells an account, with its opaque user ID, from an email address.
+var opaqueAccount = regexp.MustCompile(`^u_[a-z0-9]{16}@`)
+
+type complianceCommand struct {
+	Search     complianceSearch     `cmd:"" help:"Search all messages of the organization, and print the matches as JSON lines."`
+	Export     complianceExport     `cmd:"" help:"Write the matches of a search and their files to a ZIP archive, as JSON and CSV."`
+	Archive    complianceArchive    `cmd:"" help:"Copy every new change of a message, with its files, into a directory."`
+	Alerts     complianceAlerts     `cmd:"" help:"Print the DLP alerts as JSON lines."`
+	Feeds      complianceFeeds      `cmd:"" help:"List the archives and DLP providers, with their pending changes."`
+	RemoveFeed complianceRemoveFeed `cmd:"" help:"Remove an archive's feed."`
+}
+
+// officerFlags sign a compliance officer in.
+type officerFlags struct {
+	Server        string `required:"" help:"URL of the appliance." placeholder:"URL"`
+	Email         string `required:"" help:"Email address of an account with the role compliance." placeholder:"ADDRESS"`
+	PasswordFile  string `required:"" help:"File with the account's password." placeholder:"FILE"`
+	ServerRoots   string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
+	IdentityRoots string `type:"existingfile" help:"CA certificates (PEM) trusted for the identity service (default: those that the appliance presents)." placeholder:"FILE"`
+}
+
+func (f officerFlags) newClientConfig() (cfg messaging.Config, err error) {
+	if !strings.HasPrefix(f.Server, "https://") {
+		return cfg, fmt.Errorf("compliance: -server %q is not an https URL", f.Server)
+	}
+	password, err := os.ReadFile(f.PasswordFile)
+	if err != nil {
+		return cfg, err
+	}
+	trust := &tls.Config{}
+	if f.ServerRoots != "" {
+		if trust.RootCAs, err = certfile.LoadPool(f.ServerRoots); err != nil {
+			return cfg, err
+		}
+	}
+	cfg = messaging.Config{URL: f.Server, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust}}
+	cfg.SignIn = func(ctx context.Context, c *identity.Client) error {
+		_, err := c.SignIn(ctx, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"})
+		return err
+	}
+	if f.IdentityRoots != "" {
+		cfg.Roots, err = certfile.LoadPool(f.IdentityRoots)
+	}
+	return cfg, err
+}
+
+// runSignedIn runs a command on a new device, which it signs out afterwards.
+func (f officerFlags) runSignedIn(command func(context.Context, *messaging.Client) error) error {
+	cfg, err := f.newClientConfig()
+	if err != nil {
+		return err
+	}
+	ctx, stop := run.UntilSignal(context.Background())
+	defer stop()
+	connecting, cancel := context.WithTimeout(ctx, signInTimeout)
+	defer cancel()
+	client, err := messaging.Connect(connecting, cfg)
+	if err != nil {
+		return err
+	}
+	if err = command(ctx, client); errors.Is(err, messaging.ErrNoConsent) {
+		err = fmt.Errorf("%w; two KMS officers enable it with `sotto content enable`", err)
+	}
+	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), signInTimeout)
+	defer cancel()
+	return errors.Join(err, client.Identity().SignOut(leaving), client.Close())
+}
+
+type discoveryFlags struct {
+	officerFlags
+	Words  []string `arg:"" optional:"" help:"Words that the text or the file names must all contain, in any inflection."`
+	Matter string   `help:"Reference of the matter, for the audit log." placeholder:"NAME"`
+	Sender []string `help:"Select messages from this email address or account. Repeatable." placeholder:"USER"`
+	Member []string `help:"Select the spaces that this email address or account is or was a member of. Repeatable." placeholder:"USER"`
+	Space  []string `help:"Select this space. Repeatable." placeholder:"ID"`
+	From   string   `help:"Select messages sent at or after this date (UTC) or RFC 3339 time." placeholder:"TIME"`
+	Until  string   `help:"Select messages sent before this date (UTC) or RFC 3339 time." placeholder:"TIME"`
+}
+
+func (f discoveryFlags) buildQuery(ctx context.Context, client *messaging.Client) (q messaging.DiscoveryQuery, err error) {
+	q = messaging.DiscoveryQuery{Matter: f.Matter, Text: strings.Join(f.Words, " "), Spaces: f.Space}
+	var errs [4]error
+	q.From, errs[0] = parseDateOrTime(f.From)
+	q.Until, errs[1] = parseDateOrTime(f.Until)
+	q.Senders, errs[2] = resolveAccounts(ctx, client, f.Sender)
+	q.Members, errs[3] = resolveAccounts(ctx, client, f.Member)
+	return q, errors.Join(errs[:]...)
+}
+
+func parseDateOrTime(text string) (time.Time, error) {
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil || text == "" {
+			return t, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("compliance: %q is neither a date (2026-01-31) nor an RFC 3339 time", text)
+}
+
+// resolveAccounts refuses an unknown address, which would otherwise look like a user without messages.
+func resolveAccounts(ctx context.Context, client *messaging.Client, users []string) (accounts []string, err error) {
+	for _, user := range users {
+		if !opaqueAccount.MatchString(user) {
+			people, err := client.FindPeople(ctx, user)
+			if err != nil {
+				return nil, err
+			}
+			i := slices.IndexFunc(people, func(p messaging.Person) bool { return strings.EqualFold(p.Email, user) })
+			if i < 0 {
+				return nil, fmt.Errorf("compliance: no active account has the address %q; name any other as ID@DOMAIN, with its ID from `sotto ctl users list`", user)
+			}
+			user = people[i].Account
+		}
+		accounts = append(accounts, user)
+	}
+	return accounts, nil
+}
+
+func printJSONLines[T any](env environment, values []T) error {
+	for _, value := range values {
+		if err := json.NewEncoder(env.out).Encode(value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type complianceSearch struct{ discoveryFlags }
+
+// Run prints all matches.
+func (c complianceSearch) Run(env environment) error {
+	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
+		query, err := c.buildQuery(ctx, client)
+		for more := true; more && err == nil; more = query.Cursor != "" {
+			var page messaging.Records
+			if page, err = client.Compliance().Search(ctx, query); err == nil {
+				query.Cursor, err = page.Cursor, printJSONLines(env, page.Records)
+			}
+		}
+		return err
+	})
+}
+
+type complianceExport struct {
+	discoveryFlags
+	Out string `required:"" help:"ZIP archive to create. It is not encrypted." placeholder:"FILE"`
+}
+
+// Run writes the archive, and removes it after a failure.
+func (c complianceExport) Run(env environment) error {
+	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
+		query, err := c.buildQuery(ctx, client)
+		if err != nil {
+			return err
+		}
+		file, err := os.OpenFile(c.Out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		summary, err := client.Compliance().Export(ctx, query, file)
+		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+			return errors.Join(err, os.Remove(c.Out))
+		}
+		_, err = fmt.Fprintf(env.out, "records: %d, files: %d, incomplete files: %d\n", summary.Records, summary.Files, summary.Incomplete)
+		return err
+	})
+}
+
+type complianceAlerts struct {
+	officerFlags
+	After string `help:"Print only the alerts after the one with this ID." placeholder:"ID"`
+}
+
+// Run prints the alerts, oldest first.
+func (c complianceAlerts) Run(env environment) error {
+	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
+		alerts, err := client.Compliance().Alerts(ctx, c.After)
+		return errors.Join(err, printJSONLines(env, alerts))
+	})
+}
+
+type complianceFeeds struct{ officerFlags }
+
+// Run prints the feeds.
+func (c complianceFeeds) Run(env environment) error {
+	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
+		feeds, err := client.Compliance().Feeds(ctx)
+		if err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(table, "FEED\tPENDING\tRENEWED")
+		for _, f := range feeds {
+			fmt.Fprintf(table, "%s\t%d\t%s\n", f.Name, f.Pending, formatTime(f.Seen))
+		}
+		return table.Flush()
+	})
+}
+
+type complianceRemoveFeed struct {
+	officerFlags
+	Feed string `arg:"" help:"Name of the feed, without archive/."`
+}
+
+// Run removes the feed.
+func (c complianceRemoveFeed) Run() error {
+	return c.runSignedIn(func(ctx context.Context, client *messaging.Client) error {
+		return client.Compliance().RemoveFeed(ctx, c.Feed)
+	})
+}

@@ -1,0 +1,17 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/sotto-edge/sotto/cmd/internal/content/preview"
+)
+
+type contentConfine struct {
+	Command []string `arg:"" help:"Path of the converter, and its arguments."`
+}
+
+// Run returns only if the converter cannot be started.
+func (c contentConfine) Run(env environment) error {
+	fmt.Fprintln(env.err, "sotto:", preview.Confine(c.Command))
+	return failed{preview.ExitNotConfined}
+}

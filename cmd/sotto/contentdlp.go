@@ -1,0 +1,123 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"text/tabwriter"
+
+	"github.com/sotto-edge/sotto/cmd/internal/content/dlp"
+	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/control/supervisor"
+	"github.com/sotto-edge/sotto/internal/token"
+)
+
+type contentDLP struct {
+	List   dlpList   `cmd:"" help:"List the DLP providers."`
+	Set    dlpSet    `cmd:"" help:"Add a DLP provider or replace its settings, and print its signing secret."`
+	Remove dlpRemove `cmd:"" help:"Remove a DLP provider. Its pending checks are discarded."`
+}
+
+type dlpFlags struct {
+	location
+	Dir string `help:"Directory of a content process that runs apart from the appliance." placeholder:"DIR"`
+}
+
+// editProviders stores the providers that edit returns.
+func (f dlpFlags) editProviders(env environment, edit func([]dlp.Provider) ([]dlp.Provider, error)) error {
+	dir, _, err := findContentDir(env, f.location, f.Dir)
+	if err != nil {
+		return err
+	}
+	if err := supervisor.AsOwner(filepath.Dir(dir), func() error { return atomicfile.Folder(dir) }); err != nil {
+		return err
+	}
+	return supervisor.AsOwner(dir, func() error {
+		providers, err := dlp.LoadProviders(dir)
+		if err == nil {
+			providers, err = edit(providers)
+		}
+		if err != nil {
+			return err
+		}
+		return dlp.SaveProviders(dir, providers)
+	})
+}
+
+type dlpList struct{ dlpFlags }
+
+// Run prints the providers without their secrets.
+func (c dlpList) Run(env environment) error {
+	dir, _, err := findContentDir(env, c.location, c.Dir)
+	if err != nil {
+		return err
+	}
+	providers, err := dlp.LoadProviders(dir)
+	if err != nil {
+		return err
+	}
+	table := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tURL\tMAY DELETE\tFILE BYTES")
+	for _, p := range providers {
+		fmt.Fprintf(table, "%s\t%s\t%t\t%d\n", p.Name, p.URL, p.MayDelete, p.FileBytes)
+	}
+	return table.Flush()
+}
+
+type dlpSet struct {
+	dlpFlags
+	Name      string `arg:"" help:"Name of the provider in alerts."`
+	URL       string `arg:"" help:"URL that receives the plaintext of every message."`
+	MayDelete bool   `help:"Let its verdicts delete messages. Otherwise they only flag them."`
+	History   bool   `help:"Have a new provider check the existing messages too."`
+	FileBytes int64  `default:"10485760" help:"Total size of the file contents in one request, at most 32 MiB." placeholder:"BYTES"`
+	Roots     string `type:"existingfile" help:"CA certificates (PEM) trusted for the provider (default: the system's)." placeholder:"FILE"`
+	NewSecret bool   `help:"Replace the signing secret of an existing provider."`
+}
+
+// Run stores the provider.
+func (c dlpSet) Run(env environment) error {
+	provider := dlp.Provider{
+		Name: c.Name, URL: c.URL, Secret: webhook.NewSecret(token.NewSeed().Key()), MayDelete: c.MayDelete, History: c.History, FileBytes: c.FileBytes,
+	}
+	if c.Roots != "" {
+		roots, err := os.ReadFile(c.Roots)
+		if err != nil {
+			return err
+		}
+		provider.Roots = string(roots)
+	}
+	if err := c.editProviders(env, func(providers []dlp.Provider) ([]dlp.Provider, error) {
+		i := slices.IndexFunc(providers, func(p dlp.Provider) bool { return p.Name == c.Name })
+		if i < 0 {
+			return append(providers, provider), nil
+		}
+		if !c.NewSecret {
+			provider.Secret = providers[i].Secret
+		}
+		providers[i] = provider
+		return providers, nil
+	}); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(env.out, provider.Secret)
+	return err
+}
+
+type dlpRemove struct {
+	dlpFlags
+	Name string `arg:"" help:"Name of the provider."`
+}
+
+// Run removes the provider.
+func (c dlpRemove) Run(env environment) error {
+	return c.editProviders(env, func(providers []dlp.Provider) ([]dlp.Provider, error) {
+		i := slices.IndexFunc(providers, func(p dlp.Provider) bool { return p.Name == c.Name })
+		if i < 0 {
+			return nil, fmt.Errorf("content: no DLP provider is named %q", c.Name)
+		}
+		return slices.Delete(providers, i, i+1), nil
+	})
+}
