@@ -1,5 +1,5 @@
-// Web Push from a message to the notification. A mock on loopback is the push service: it verifies the VAPID token with Node's crypto,
-// decrypts with http_ece, and the DevTools protocol hands the plaintext to Chromium's service worker.
+// Rows C17 and DV6: Web Push from a message to the notification. A mock on loopback is the push service. It verifies the VAPID token with
+// Node's crypto and decrypts with http_ece, and the DevTools protocol hands the plaintext to Chromium's service worker.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createECDH, randomBytes, verify } from 'node:crypto'
@@ -81,7 +81,7 @@ test('a message reaches the service worker of a user who is away, until the devi
   const space = new URL(alice.page.url()).pathname.split('/')[2]
   const serverKey = await subscribe(bob, '/first')
 
-  // Alice's subscription shows when the batch with a message for the active Bob has been processed.
+  // Bob gets no push while he is active: the next one is for Alice, of a later message.
   await subscribe(alice, '/alice')
   await alice.openSpace('Quiet')
   await alice.send('Bob is active')

@@ -151,7 +151,7 @@ test('the export is a ZIP archive of all messages and files', { timeout }, async
   assert.equal(messages.at(-1).text, 'Back to the present')
   const at = messages.findIndex(({ kind }) => kind === 'text')
   const path = `spaces/${space.id}/files/${at + 2}-1-invoice_請求_1.csv`
-  assert.deepEqual(messages.slice(at, at + 3).map(({ sequence, created, ...rest }) => rest), [
+  assert.deepEqual(messages.slice(at, at + 3).map(({ sequence: _sequence, created: _created, ...rest }) => rest), [
     { kind: 'text', sender: account, text: 'We **shipped** the crates.', reactions: { '👍': [account] } },
     { kind: 'text', sender: account, thread: at + 1, text: 'ｻｰﾊﾞｰを再起動しました', files: [{ name: 'invoice..請求 1.csv', type: 'text/csv', size: 4, path }] },
     { kind: 'text', sender: account, deleted: true },

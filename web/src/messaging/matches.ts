@@ -6,7 +6,8 @@ const endsAsWord = new RegExp(`${wordCharacter}$`, 'u');
 // NFKC composes a character with the marks that follow it, including half-width voicing marks.
 const characterWithMarks = /[^][\p{M}\uff9e\uff9f]*/gu;
 
-const fold = (text: string): string => text.normalize('NFKC').toLowerCase().replaceAll('ς', 'σ');
+// The lowercase form of sigma depends on its position in a word.
+const fold = (text: string): string => text.normalize('NFKC').toLowerCase().replaceAll('\u03c2', '\u03c3');
 const escapePattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** A part of a text, in UTF-16 code units. `end` is exclusive. */
