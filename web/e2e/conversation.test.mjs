@@ -39,6 +39,7 @@ after(async () => {
   await server.stop()
 })
 
+// Row C17.
 test('a direct space opens from the directory, with presence, typing and read state', { timeout }, async () => {
   await alice.page.fill('#msg-search', 'bob')
   await alice.see('.msg-spaces .msg-person', 'Bob Ito')

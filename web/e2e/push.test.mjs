@@ -1,4 +1,4 @@
-// Rows C17 and DV6: Web Push from a message to the notification. A mock on loopback is the push service. It verifies the VAPID token with
+// Web Push from a message to the notification. A mock on loopback is the push service. It verifies the VAPID token with
 // Node's crypto and decrypts with http_ece, and the DevTools protocol hands the plaintext to Chromium's service worker.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -71,6 +71,7 @@ after(async () => {
   rmSync(directory, { recursive: true })
 })
 
+// Rows C17 and DV6.
 test('a message reaches the service worker of a user who is away, until the device signs out', { timeout: 240_000 }, async () => {
   const [alice, bob] = await Promise.all([['Alice Moreau', 'en-US'], ['Bob Ito', 'ja-JP']].map(([name, locale]) => Device.open(browser, server, name, '/', { locale })))
   await alice.claim(server)
