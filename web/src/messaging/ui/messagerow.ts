@@ -137,6 +137,7 @@ export function pendingRow(context: Context, space: Space | null, read: () => { 
   const status = h('div', { class: 'msg-status' });
   const body = h('div', { class: 'msg-body' }, ...renderContent(context, content), ...renderFiles(context, space, content, false));
   const element = h('article', { class: 'msg-row pending', tabIndex: -1 }, renderHead(client, client.account, null), body, status);
+  const drawHead = onChange((_name: Text) => element.firstElementChild?.replaceWith(renderHead(client, client.account, null)));
   const drawStatus = onChange((error: string, connected: boolean) => {
     const discard = textButton(m('discard'), 'discard', () => void perform(context, client.outbox.discard(id)));
     status.dataset['state'] = error ? 'failed' : connected ? 'sending' : 'waiting';
@@ -148,6 +149,7 @@ export function pendingRow(context: Context, space: Space | null, read: () => { 
     update() {
       const { entry, continued } = read();
       element.classList.toggle('continued', continued);
+      drawHead(nameOf(client, client.account));
       drawStatus(entry.error, client.connected);
     },
   };
