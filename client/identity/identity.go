@@ -52,6 +52,7 @@ type Client struct {
 	session    wire.Session
 	own        bool // this Client is the only user of the refresh token
 	got        time.Time
+	keyID      string // of SignInWithKey, if that has opened the session
 }
 
 // Error is an error response from the identity service.
@@ -131,6 +132,10 @@ func (c *Client) open(ctx context.Context, path string, with any) (wire.Session,
 		return s, err
 	}
 	c.take(s, true)
+	signIn, _ := with.(wire.KeySignIn)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.keyID = signIn.ID
 	return s, nil
 }
 
@@ -149,7 +154,7 @@ func (c *Client) tokens(ctx context.Context, refused string) (wire.Session, erro
 		return wire.Session{}, ctx.Err()
 	}
 	c.mu.Lock()
-	s, age := c.session, c.cfg.Now().Sub(c.got)
+	s, age, keyID := c.session, c.cfg.Now().Sub(c.got), c.keyID
 	refresh := c.own && s.CloudToken == refused // otherwise a concurrent call has refreshed
 	c.mu.Unlock()
 	if s.RefreshToken == "" {
@@ -157,6 +162,9 @@ func (c *Client) tokens(ctx context.Context, refused string) (wire.Session, erro
 	}
 	if !refresh && age < time.Duration(s.ExpiresIn)*time.Second*4/5 {
 		return s, nil
+	}
+	if keyID != "" {
+		return c.SignInWithKey(ctx, keyID)
 	}
 	return c.Resume(ctx, s)
 }

@@ -136,7 +136,7 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { serveReadiness(w, r, cfg) })
 	mux.Handle("GET /metrics", cfg.Metrics)
 	mux.Handle("/admin/", guard(protected, cfg, log))
-	pass(mux, cfg.Identity, "organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys")
+	pass(mux, cfg.Identity, "organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys", "bots", "bot-policy", "integrations", "approvals")
 	pass(mux, cfg.Keys, "keys")
 	return mux
 }

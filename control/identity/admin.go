@@ -185,6 +185,9 @@ func (s *Service) mayChange(c *caller, was, a accountRow, e entry) error {
 		}
 	}
 	if !slices.Equal(a.roles, was.roles) {
+		if isBot(a.id) {
+			return errBotCredentials()
+		}
 		if role := c.roles().MayGive(was.roles, a.roles); role != "" || self {
 			return refuse(e, CauseRight+Cause(" give or take "+string(role)), forbidden())
 		}
@@ -239,6 +242,9 @@ func (s *Service) resetUser(ctx context.Context, c *caller, account, key string)
 		a, err := s.target(tx, c, account)
 		if err != nil {
 			return keptCode{}, err
+		}
+		if isBot(a.id) {
+			return keptCode{}, errBotCredentials()
 		}
 		e := c.entry("password.reset.offer", a.organisation, a.id)
 		if err := s.above(c, a, e); err != nil {

@@ -40,6 +40,9 @@ func (s *Service) routes() http.Handler {
 	s.registerAdministration(api)
 	directory{s}.register(api)
 	groups{s}.register(api)
+	bots{s}.register(api)
+	integrations{s}.register(api)
+	keySessions{s}.register(api)
 	problem.Describe(api.OpenAPI())
 	description, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -166,6 +167,9 @@ func (s *Service) identify(ctx huma.Context, want needs) (*caller, error) {
 	}
 	if shut == nil && !c.roles().May(want.right) {
 		shut = refuse(e, CauseRight+Cause(" "+string(want.right)), forbidden())
+	}
+	if shut == nil && c.device.isIntegration() && !slices.Contains(integrationOperations, e.Event) {
+		shut = refuse(e, CauseRight+" do this as an integration", forbidden())
 	}
 	return c, s.answer(ctx.Context(), shut)
 }

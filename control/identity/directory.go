@@ -88,7 +88,7 @@ func (d directory) read(ctx context.Context, query func(*store.Tx) ([]accountRow
 	})
 	out := wire.Directory{Entries: []wire.DirectoryEntry{}}
 	for _, a := range accounts {
-		out.Entries = append(out.Entries, wire.DirectoryEntry{ID: a.id, Name: a.name, Email: a.email})
+		out.Entries = append(out.Entries, wire.DirectoryEntry{ID: a.id, Name: a.name, Email: a.email, Bot: isBot(a.id)})
 	}
 	return out, d.service.answer(ctx, err)
 }

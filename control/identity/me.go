@@ -128,6 +128,9 @@ func (s *Service) signOutOf(ctx context.Context, c *caller, account, device, but
 		if err := s.signOut(tx, d); err != nil {
 			return err
 		}
+		if _, err := tx.Exec(dropApproval, account, d.proof); err != nil { // or the integration would sign in again
+			return err
+		}
 		return s.record(tx, e)
 	}))
 }

@@ -154,6 +154,9 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	}
 	// The appliance shows the name in meetings.
 	claims.Audience, claims.ID, claims.Name, claims.Role = token.Cloud, id.New("t_"), a.name, elsewhere(a.roles)
+	if d.isIntegration() {
+		claims.Role = ""
+	}
 	if claims.Groups, err = readGroupClaim(tx, a.id); err != nil {
 		return nil, err
 	}
@@ -166,6 +169,9 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	}.Sign(keys.now)
 	if err != nil {
 		return nil, err
+	}
+	if d.isIntegration() { // it must not pass for the user in a meeting
+		attested = ""
 	}
 	return &wire.Session{
 		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.refreshToken(d.id, d.generation), ExpiresIn: int(TokenLife / time.Second),
@@ -270,7 +276,7 @@ func (s *Service) signOut(tx *store.Tx, d deviceRow) error {
 	return s.notify(tx, d.account, d.id)
 }
 
-// signOutAll closes the devices of an account, but one.
+// signOutAll closes the devices of an account, but one, and revokes its approvals.
 func (s *Service) signOutAll(tx *store.Tx, account, but string) error {
 	open, err := store.All(tx, openDevices, []any{account}, scanDevice)
 	if err != nil {
@@ -283,7 +289,7 @@ func (s *Service) signOutAll(tx *store.Tx, account, but string) error {
 			}
 		}
 	}
-	return nil
+	return revokeDelegations(tx, s, account)
 }
 
 func deviceName(text string) (string, error) {

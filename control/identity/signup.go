@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/sotto-edge/sotto/control/identity/password"
 	"github.com/sotto-edge/sotto/control/identity/wire"
@@ -23,6 +24,9 @@ func (s *Service) bootstrap(ctx context.Context, email string) (*wire.Bootstrap,
 	var out *wire.Bootstrap
 	err = s.cfg.Store.View(ctx, func(tx *store.Tx) error {
 		o, err := organisationByMail(tx, domain)
+		if organisation, ofBot := strings.CutSuffix(domain, botMailSuffix); ofBot {
+			o, err = organisationOf(tx, organisation)
+		}
 		if errors.Is(err, store.ErrNone) {
 			return problem.New(http.StatusNotFound, "no organisation here has the mail domain "+domain, "an administrator can add it")
 		} else if err != nil {

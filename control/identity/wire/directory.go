@@ -8,6 +8,7 @@ type DirectoryEntry struct {
 	ID    string `json:"id"`
 	Name  string `json:"name"`
 	Email string `json:"email"`
+	Bot   bool   `json:"bot,omitempty"`
 
 	Domain       string `json:"domain,omitempty" doc:"Set for an account of a federated installation."`
 	Organization string `json:"organization,omitempty" doc:"Name that the organization of domain gives itself."`
