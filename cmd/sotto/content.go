@@ -17,8 +17,10 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/certfile"
 	"github.com/sotto-edge/sotto/cmd/internal/content"
+	"github.com/sotto-edge/sotto/cmd/internal/content/gateway"
 	"github.com/sotto-edge/sotto/cmd/internal/datadir"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
+	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/atomicfile"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -45,13 +47,19 @@ type contentServe struct {
 	Server      string `and:"server" help:"URL of the appliance to connect to (default: the appliance that started this process connects to it)." placeholder:"URL"`
 	TokenFile   string `and:"server" type:"existingfile" help:"Copy of the appliance's messaging.content_token_file." placeholder:"FILE"`
 	ServerRoots string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
+
+	GatewayListen string `and:"gateway" help:"HTTPS address of the API gateway." placeholder:"ADDRESS"`
+	IdentityRoots string `and:"gateway" help:"CA certificates (PEM) that the gateway trusts for the identity service." placeholder:"FILE"`
+	GatewayCert   string `and:"certificate" help:"Certificate chain (PEM) of the gateway (default: a self-signed one in DIR/gateway)." placeholder:"FILE"`
+	GatewayKey    string `and:"certificate" help:"Private key (PEM) of that certificate." placeholder:"FILE"`
 }
 
 // Run serves until SIGINT or SIGTERM.
 func (c contentServe) Run(env environment) error {
 	ctx, stop := run.UntilSignal(context.Background())
 	defer stop()
-	cfg := content.Config{Dir: c.Dir, Domain: c.Domain, KMSRootsFile: c.KMSRoots, ServerURL: c.Server, Services: listContentServices()}
+	api := gateway.Config{Listen: c.GatewayListen, Certificate: tlscert.Files{Cert: c.GatewayCert, Key: c.GatewayKey}, IdentityRootsFile: c.IdentityRoots}
+	cfg := content.Config{Dir: c.Dir, Domain: c.Domain, KMSRootsFile: c.KMSRoots, ServerURL: c.Server, Services: listContentServices(api)}
 	if c.Server != "" {
 		if !strings.HasPrefix(c.Server, "https://") {
 			return fmt.Errorf("content: -server %q is not an https URL", c.Server)
@@ -147,7 +155,7 @@ func (c contentEnable) startService(env environment, dir, data string) error {
 
 func findContentService(name string) (content.Definition, error) {
 	var names []string
-	for _, d := range listContentServices() {
+	for _, d := range listContentServices(gateway.Config{}) {
 		if names = append(names, d.Name); d.Name == name {
 			return d, nil
 		}

@@ -34,8 +34,10 @@ type identityCommands struct {
 		Remove  usersRemove  `cmd:"" help:"Delete an account."`
 		Reset   usersReset   `cmd:"" help:"Issue a password reset code."`
 	} `cmd:"" help:"Manage accounts."`
-	Groups  groupCommands `cmd:"" help:"Manage groups of accounts, which policies can name."`
-	Devices struct {
+	Groups       groupCommands       `cmd:"" help:"Manage groups of accounts, which policies can name."`
+	Bots         botCommands         `cmd:"" help:"Manage bots."`
+	Integrations integrationCommands `cmd:"" help:"Manage integrations, which act for users through the API gateway."`
+	Devices      struct {
 		List   devicesList   `cmd:"" default:"withargs" help:"List a user's signed-in devices."`
 		Remove devicesRemove `cmd:"" help:"Sign out one of a user's devices, or all of them."`
 	} `cmd:"" help:"Manage signed-in devices."`

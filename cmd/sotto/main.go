@@ -36,6 +36,7 @@ type commands struct {
 	Bench     bench.Commands   `cmd:"" help:"Run a benchmark: start the server as a child process, apply load and report the results."`
 	KMS       kmsCommand       `cmd:"" name:"kms" help:"Run and manage the key management service (KMS), on the appliance's machine or a separate one."`
 	Identity  identityCommand  `cmd:"" help:"Run and back up the identity service (accounts, devices and roles), on the appliance's machine or a separate one."`
+	Apps      appsCommand      `cmd:"" help:"Create bots and approve integrations, signed in as a user."`
 	Content   contentCommand   `cmd:"" help:"Enable and run the plaintext services of messaging, such as search."`
 	Recording recordingCommand `cmd:"" help:"Decrypt the recording of an end-to-end encrypted meeting, or run the recording connector."`
 	Backup    backupCommand    `cmd:"" help:"Write the appliance's secrets and database to an encrypted file. The appliance may be running."`

@@ -166,6 +166,18 @@ func readBotPolicy(tx *store.Tx, organisation string) (p wire.BotPolicy, err err
 	return p, err
 }
 
+// readInheritedGroups gives a bot the groups of its owner, who could otherwise evade their rules through it.
+func readInheritedGroups(tx *store.Tx, account string) (string, error) {
+	if isBot(account) {
+		bot, err := one(tx, getBot, scanBot, account)
+		if err != nil {
+			return "", err
+		}
+		account = bot.Owner
+	}
+	return readGroupClaim(tx, account)
+}
+
 func scanBot(row store.Row) (b wire.Bot, err error) {
 	var state string
 	var created, seen int64

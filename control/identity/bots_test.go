@@ -1,7 +1,9 @@
 package identity_test
 
 import (
+	"encoding/base64"
 	"net/http"
+	"strings"
 	"testing"
 
 	client "github.com/sotto-edge/sotto/client/identity"
@@ -47,6 +49,14 @@ func TestBots(t *testing.T) {
 			r.Error("a second sign-in has replaced the device")
 		}
 		r.expectKeySignIn(r.device(), bot.ID, 401, wire.CodeSignIn)
+
+		var group wire.Group
+		r.do(admin, http.MethodPost, "/v1/groups", wire.NewGroup{Name: "Trading"}, &group)
+		r.do(admin, http.MethodPut, "/v1/groups/"+group.ID+"/members/"+session.User.ID, nil, nil)
+		claims, _ := base64.RawURLEncoding.DecodeString(strings.Split(r.expectKeySignIn(program, bot.ID, 200, "").CloudToken, ".")[1])
+		if !strings.Contains(string(claims), group.ID) {
+			r.Errorf("the bot is not in the group of its owner: %s", claims)
+		}
 
 		var directory wire.Directory
 		if r.do(other, http.MethodGet, "/v1/directory?search=echo", nil, &directory); len(directory.Entries) != 1 || !directory.Entries[0].Bot {

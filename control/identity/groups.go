@@ -195,6 +195,8 @@ func (g groups) setMember(ctx context.Context, in *groupMember, member bool) err
 			return e, err
 		} else if a.organisation != organisation {
 			return e, notThere("user")
+		} else if isBot(a.id) {
+			return e, problem.New(http.StatusConflict, "a bot is in the groups of its owner", "")
 		}
 		if !member {
 			_, err = tx.Exec(dropGroupMember, in.Group, in.User)

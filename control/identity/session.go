@@ -157,7 +157,7 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if d.isIntegration() {
 		claims.Role = ""
 	}
-	if claims.Groups, err = readGroupClaim(tx, a.id); err != nil {
+	if claims.Groups, err = readInheritedGroups(tx, a.id); err != nil {
 		return nil, err
 	}
 	forCloud, err := keys.now.Sign(claims)

@@ -55,12 +55,18 @@ func openMessaging(a *appliance) (err error) {
 		return err
 	}
 	journal := openJournal(a, &service, m.policy)
+	hooks, err := openUserWebhooks(a, &service, m.policy)
+	if err != nil {
+		return err
+	}
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log, Federation: peers.hooks(),
 		Authenticator: groupRecorder{newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups},
 	})
 	m.content.hub.Register(m.server)
+	hooks.Register(m.server)
+	registerBots(a, m, operations.Members)
 	m.policy.start(a, operations, m.server)
 	m.files.Register(m.server)
 	if notifications != nil {

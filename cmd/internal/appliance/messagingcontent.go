@@ -30,7 +30,8 @@ func listContentServices(cfg config.Config, data string) []supervisor.Service {
 	dir := datadir.Content(data)
 	return []supervisor.Service{{
 		Name: "content", FallbackUID: 60905, Dirs: []string{dir}, ReadySocket: filepath.Join(dir, datadir.ContentOpsSocket), Env: logEnvironment(cfg.Log),
-		Args: []string{"content", "serve", "--dir=" + dir, "--domain=" + cfg.KMS.Domain, "--kms-roots=" + cmp.Or(cfg.KMS.RootsFile, datadir.KMSCertificate(data))},
+		Args: append([]string{"content", "serve", "--dir=" + dir, "--domain=" + cfg.KMS.Domain, "--kms-roots=" + cmp.Or(cfg.KMS.RootsFile, datadir.KMSCertificate(data))},
+			listGatewayFlags(cfg, data)...),
 	}}
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
+	"github.com/sotto-edge/sotto/internal/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -75,7 +76,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Database: cmp.Or(cfg.Store.Database, filepath.Join(data, "core.db")),
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
-			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain,
+			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain,
 		},
 	}
 }

@@ -1,7 +1,8 @@
 // Package outbox delivers webhooks from a queue in the database, signed according to Standard
 // Webhooks 1.0.0 (https://www.standardwebhooks.com).
 //
-// Create an [Outbox] with [New] and call [Outbox.Send].
+// Create an [Outbox] with [New] and call [Outbox.Send]. A [Dispatcher] serves endpoints that are
+// registered at run time.
 //
 // Guarantees:
 //   - Send never blocks; the event is written at once, and from then on survives a restart.
@@ -79,6 +80,13 @@ type Outbox struct {
 	delivered, failures, refused, givenUp atomic.Int64
 }
 
+// payload is the body of a request.
+type payload struct {
+	Type      string    `json:"type"`
+	Timestamp time.Time `json:"timestamp"`
+	Data      any       `json:"data"`
+}
+
 type event struct {
 	id, kind          string
 	created, attempts int64
@@ -114,11 +122,7 @@ func signal(c chan struct{}) {
 
 // Send queues an event, whose data is encoded as JSON.
 func (o *Outbox) Send(kind string, at time.Time, data any) error {
-	body, err := json.Marshal(struct {
-		Type      string    `json:"type"`
-		Timestamp time.Time `json:"timestamp"`
-		Data      any       `json:"data"`
-	}{kind, at.UTC(), data})
+	body, err := json.Marshal(payload{kind, at.UTC(), data})
 	if err != nil {
 		return fmt.Errorf("outbox: %w", err)
 	}

@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/sotto-edge/sotto/client/identity"
+	"github.com/sotto-edge/sotto/client/messaging"
+	"github.com/sotto-edge/sotto/cmd/internal/certfile"
+	"github.com/sotto-edge/sotto/control/identity/wire"
+)
+
+// appsCommand acts as a user or a bot, from any machine.
+type appsCommand struct {
+	Server        string `required:"" help:"URL of the appliance." placeholder:"URL"`
+	User          string `required:"" help:"Your email address, or the ID of a bot."`
+	SecretFile    string `required:"" help:"File with your password, or with the key of the bot; - is standard input." placeholder:"FILE"`
+	ServerRoots   string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
+	IdentityRoots string `type:"existingfile" help:"Certificate (PEM) of the identity service (default: the one that the appliance presents)." placeholder:"FILE"`
+
+	List      appsList      `cmd:"" help:"List your bots, the organization's integrations, and your approvals."`
+	CreateBot appsCreateBot `cmd:"" help:"Create a bot that you own, and print its ID."`
+	Register  appsRegister  `cmd:"" help:"Register an integration, and print its ID."`
+	Approve   appsApprove   `cmd:"" help:"Let an integration read and write all your spaces through the API gateway, and print its token."`
+	Delete    appsDelete    `cmd:"" help:"Revoke an approval, or delete your bot or integration."`
+}
+
+type (
+	appsList      struct{}
+	appsCreateBot struct {
+		botKeyFlag
+		Name string `arg:"" help:"Display name."`
+	}
+	appsRegister struct {
+		Name string `arg:"" help:"Display name."`
+	}
+	appsApprove struct{ idArg }
+	appsDelete  struct{ idArg }
+)
+
+func (c *appsCommand) buildConfig(env environment) (cfg messaging.Config, err error) {
+	var secret []byte
+	if c.SecretFile == "-" && env.in != nil {
+		secret, err = io.ReadAll(io.LimitReader(env.in, 64<<10))
+	} else {
+		secret, err = os.ReadFile(c.SecretFile)
+	}
+	trust := &tls.Config{}
+	cfg.URL, cfg.Transport = c.Server, &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust}
+	if err == nil && c.ServerRoots != "" {
+		trust.RootCAs, err = certfile.LoadPool(c.ServerRoots)
+	}
+	if err == nil && c.IdentityRoots != "" {
+		cfg.Roots, err = certfile.LoadPool(c.IdentityRoots)
+	}
+	if err == nil && !strings.Contains(c.User, "@") {
+		cfg.SignIn = messaging.SignInWithKey(c.User)
+		cfg.Key, err = identity.ParseKey(secret)
+		return cfg, err
+	}
+	cfg.SignIn = func(ctx context.Context, account *identity.Client) error {
+		_, err := account.SignIn(ctx, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"})
+		return err
+	}
+	return cfg, err
+}
+
+// runSignedIn signs in for one action.
+func (c *appsCommand) runSignedIn(env environment, action func(context.Context, *messaging.Client) error) error {
+	cfg, err := c.buildConfig(env)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	client, err := messaging.Connect(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if cfg.Key == nil { // a bot shares its device with its running process
+		defer client.Identity().SignOut(ctx)
+	}
+	return action(ctx, client)
+}
+
+// create posts an object to the identity service and prints its ID.
+func (c *appsCommand) create(env environment, path string, request any) error {
+	return c.runSignedIn(env, func(ctx context.Context, client *messaging.Client) error {
+		var created struct{ ID string }
+		if err := client.Identity().Do(ctx, http.MethodPost, path, request, &created); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintln(env.out, created.ID)
+		return err
+	})
+}
+
+// Run prints the three lists.
+func (appsList) Run(c *appsCommand, env environment) error {
+	return c.runSignedIn(env, func(ctx context.Context, client *messaging.Client) error {
+		get := func(path string, out any) error { return client.Identity().Do(ctx, http.MethodGet, path, nil, out) }
+		var bots wire.Bots
+		var integrations wire.Integrations
+		var approvals wire.Approvals
+		if err := errors.Join(get("/v1/bots", &bots), get("/v1/integrations", &integrations), get("/v1/approvals", &approvals)); err != nil {
+			return err
+		}
+		table := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+		fmt.Fprintln(table, "Bots:")
+		printBots(table, bots)
+		fmt.Fprintln(table, "\nIntegrations:")
+		printIntegrations(table, integrations)
+		fmt.Fprintln(table, "\nApprovals:")
+		printApprovals(table, approvals)
+		return table.Flush()
+	})
+}
+
+// Run creates a bot.
+func (v appsCreateBot) Run(c *appsCommand, env environment) error {
+	thumbprint, err := v.loadThumbprint()
+	if err != nil {
+		return err
+	}
+	return c.create(env, "/v1/bots", wire.NewBot{Name: v.Name, Thumbprint: thumbprint})
+}
+
+// Run registers an integration.
+func (v appsRegister) Run(c *appsCommand, env environment) error {
+	return c.create(env, "/v1/integrations", wire.NewIntegration{Name: v.Name})
+}
+
+// Run approves an integration.
+func (v appsApprove) Run(c *appsCommand, env environment) error {
+	return c.runSignedIn(env, func(ctx context.Context, client *messaging.Client) error {
+		token, err := client.ApproveIntegration(ctx, v.ID)
+		if err == nil {
+			_, err = fmt.Fprintln(env.out, token)
+		}
+		return err
+	})
+}
+
+// Run deletes the object that the prefix of the ID names.
+func (v appsDelete) Run(c *appsCommand, env environment) error {
+	prefix, _, _ := strings.Cut(v.ID, "_")
+	collection := map[string]string{"a": "approvals", "b": "bots", "i": "integrations"}[prefix]
+	if collection == "" {
+		return errors.New("apps: want the ID of an approval (a_…), a bot (b_…) or an integration (i_…)")
+	}
+	return c.runSignedIn(env, func(ctx context.Context, client *messaging.Client) error {
+		return client.Identity().Do(ctx, http.MethodDelete, "/v1/"+collection+"/"+url.PathEscape(v.ID), nil, nil)
+	})
+}

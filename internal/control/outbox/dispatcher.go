@@ -1,0 +1,180 @@
+package outbox
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/webhook"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const (
+	// registeredPrefix separates the queues of a Dispatcher from those of configured endpoints.
+	registeredPrefix = "registered:"
+	// MaxQueued is the number of events that wait for one endpoint of a Dispatcher.
+	MaxQueued = 1000
+	// maxCouriers bounds the requests in flight.
+	maxCouriers = 128
+	// resolveRetry is the pause after Resolve or the database has failed.
+	resolveRetry = 2 * time.Second
+)
+
+var (
+	listDue = Domain.Query(`SELECT e.endpoint, min(CASE WHEN e.attempts = 0 THEN 0 ELSE e.due END), coalesce(max(s.due), 0)
+		FROM webhook_event e LEFT JOIN webhook_endpoint s ON s.id = e.endpoint WHERE e.endpoint LIKE 'registered:%' GROUP BY e.endpoint ORDER BY 2`)
+	deleteState = Domain.Query(`DELETE FROM webhook_endpoint WHERE id = ?`)
+)
+
+// DispatcherConfig configures a Dispatcher.
+type DispatcherConfig struct {
+	Store     *store.Store // has Domain
+	Transport http.RoundTripper
+	// Resolve returns the URL and the secrets of an endpoint before each request. ErrNoEndpoint
+	// discards its queue.
+	Resolve func(ctx context.Context, name string) (Endpoint, error)
+	Log     *slog.Logger
+}
+
+// Dispatcher delivers to endpoints that users register at run time, by the same rules as to a named
+// Endpoint. While no event is queued it has one goroutine and makes no query.
+type Dispatcher struct {
+	cfg    DispatcherConfig
+	shared *Outbox // the configuration and the counters of the couriers
+	wake   chan struct{}
+}
+
+// NewDispatcher returns a Dispatcher, which delivers while Run runs.
+func NewDispatcher(cfg DispatcherConfig) *Dispatcher {
+	shared := &Outbox{cfg: Config{Store: cfg.Store, Transport: cfg.Transport}, writeCtx: context.Background()}
+	return &Dispatcher{cfg, shared, make(chan struct{}, 1)}
+}
+
+// Enqueue adds an event in the transaction of its cause, or counts it as given up if the queue is
+// full. Call Wake after the commit.
+func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data any) error {
+	var queued int
+	if err := tx.One(countEvents, []any{registeredPrefix + name}, &queued); err != nil {
+		return err
+	}
+	if queued >= MaxQueued {
+		d.shared.givenUp.Add(1)
+		return nil
+	}
+	body, err := json.Marshal(payload{kind, at.UTC(), data})
+	if err == nil {
+		_, err = tx.Exec(insertEvent, registeredPrefix+name, id.New("msg_"), store.Micros(at), store.Micros(at), body)
+	}
+	return err
+}
+
+// Wake starts the delivery of new events. It does not block.
+func (d *Dispatcher) Wake() { signal(d.wake) }
+
+// Remove deletes the queue and the state of an endpoint.
+func (d *Dispatcher) Remove(tx *store.Tx, name string) (err error) {
+	if _, err = tx.Exec(deleteQueue, registeredPrefix+name); err == nil {
+		_, err = tx.Exec(deleteState, registeredPrefix+name)
+	}
+	return err
+}
+
+// ReadStatus returns the state of an endpoint.
+func (d *Dispatcher) ReadStatus(tx *store.Tx, name string) (Status, error) {
+	c := courier{Endpoint: Endpoint{Name: registeredPrefix + name}}
+	s, err := c.readState(tx)
+	status := Status{ID: name, Disabled: s.gone != "", LastError: s.lastError}
+	return status, errors.Join(err, tx.One(countEvents, []any{c.id()}, &status.Queued))
+}
+
+// Stats returns the counters of this process.
+func (d *Dispatcher) Stats() webhook.Stats { return d.shared.Stats() }
+
+type dueQueue struct {
+	endpoint string
+	due      time.Time
+}
+
+// Run delivers until the context ends, beginning with the events that earlier processes have left.
+func (d *Dispatcher) Run(ctx context.Context) error {
+	var couriers sync.WaitGroup
+	defer couriers.Wait()
+	active, finished := map[string]bool{}, make(chan string, maxCouriers)
+	for {
+		queues, err := d.listQueues(ctx)
+		var timer <-chan time.Time
+		pause := pollInterval
+		for _, q := range queues {
+			switch wait := time.Until(q.due); {
+			case wait > 0 && wait <= maxDelay:
+				pause = min(pause, wait)
+			case !active[q.endpoint] && len(active) < maxCouriers:
+				active[q.endpoint] = true
+				couriers.Go(func() {
+					d.deliverDue(ctx, q.endpoint)
+					finished <- q.endpoint
+				})
+			}
+		}
+		if err != nil || len(queues) > 0 {
+			timer = time.After(pause)
+		}
+		select {
+		case <-d.wake:
+		case <-timer:
+		case endpoint := <-finished:
+			delete(active, endpoint)
+		case <-ctx.Done():
+			return nil
+		}
+		select { // the query reads all queues, so a busy space must not run it for each message
+		case <-time.After(50 * time.Millisecond):
+		case <-ctx.Done():
+			return nil
+		}
+		for len(finished) > 0 {
+			delete(active, <-finished)
+		}
+	}
+}
+
+func (d *Dispatcher) listQueues(ctx context.Context) (queues []dueQueue, err error) {
+	err = d.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
+		queues, err = store.All(tx, listDue, nil, func(row store.Row) (q dueQueue, err error) {
+			var event, endpoint int64
+			err = row.Scan(&q.endpoint, &event, &endpoint)
+			q.due = store.Time(max(event, endpoint))
+			return q, err
+		})
+		return err
+	})
+	return queues, err
+}
+
+// deliverDue returns when an endpoint has no event that is due.
+func (d *Dispatcher) deliverDue(ctx context.Context, queue string) {
+	name := queue[len(registeredPrefix):]
+	for wait := time.Duration(0); wait == 0 && ctx.Err() == nil; {
+		endpoint, err := d.cfg.Resolve(ctx, name)
+		if errors.Is(err, ErrNoEndpoint) {
+			wait, err = pollInterval, d.cfg.Store.Update(ctx, func(tx *store.Tx) error { return d.Remove(tx, name) })
+		} else if err == nil {
+			// The failures of a receiver concern its owner, who reads them in its status.
+			endpoint.Name = queue
+			wait, err = (&courier{Endpoint: endpoint, outbox: d.shared, log: slog.New(slog.DiscardHandler)}).deliverNext(ctx)
+		}
+		if err != nil {
+			d.cfg.Log.Debug("webhook delivery postponed", "webhook", name, "err", err)
+			select {
+			case <-time.After(resolveRetry):
+			case <-ctx.Done():
+			}
+			return
+		}
+	}
+}
