@@ -11,6 +11,9 @@
 export { SottoRoom } from './element';
 export { Meeting, join } from './meeting';
 export type { Connection, Events, JoinOptions, Picture } from './meeting';
+export { connectBot } from './bot';
+export type { BotOptions } from './bot';
+export { isBot } from '../../src/account/identity';
 export { connectMessaging } from './messaging';
 export type { MessagingOptions } from './messaging';
 export type { Activity } from '../../src/messaging/activity';

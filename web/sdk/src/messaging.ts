@@ -6,6 +6,7 @@ import { keepExpectedRoots } from '../../src/account/issuer';
 import { deviceName } from '../../src/account/name';
 import { offered } from '../../src/account/trust';
 import { openVault } from '../../src/account/vault';
+import type { Vault } from '../../src/account/vault';
 import { Failure } from '../../src/api';
 import { MessagingClient } from '../../src/messaging/client';
 import { Keyring } from '../../src/messaging/keyring';
@@ -32,11 +33,7 @@ export async function connectMessaging({ server, credentials, identityFingerprin
   const lock = (purpose: string): Lock => (work) => navigator.locks.request(`${name} ${purpose}`, work) as ReturnType<typeof work>;
   const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
   const vault = await openVault(name);
-  if (identityFingerprint) {
-    const known = await vault.get('trust') ?? await offered(fetchFromServer);
-    if (!known) throw new Failure('no_accounts');
-    await vault.put('trust', await keepExpectedRoots(known, identityFingerprint));
-  }
+  if (identityFingerprint) await pinIdentity(vault, fetchFromServer, identityFingerprint);
   const tabs = new BroadcastChannel(name);
   const session: { state: AccountState; device: string; client: MessagingClient | null } = { state: nobody, device: '', client: null };
   const agent = new Agent({
@@ -54,8 +51,24 @@ export async function connectMessaging({ server, credentials, identityFingerprin
     await agent.signIn(email, password);
   }
   session.device = session.state.device;
-  const client = await MessagingClient.start({
-    origin, agent, account: await agent.accountName(), keyring: new Keyring(() => agent.keys()), outbox: new OutboxStore(vault, lock('outbox')),
+  const client = await startClient(origin, agent, vault, lock('outbox'));
+  session.client = client;
+  addEventListener('online', () => client.reconnect());
+  for (const type of ['pointerdown', 'keydown']) addEventListener(type, () => void agent.active(), { passive: true }); // for the idle timeout
+  return client;
+}
+
+/** @internal */
+export async function pinIdentity(vault: Vault, fetchFromServer: typeof fetch, fingerprint: string): Promise<void> {
+  const known = await vault.get('trust') ?? await offered(fetchFromServer);
+  if (!known) throw new Failure('no_accounts');
+  await vault.put('trust', await keepExpectedRoots(known, fingerprint));
+}
+
+/** @internal */
+export async function startClient(origin: string, agent: Agent, vault: Vault, outboxLock: Lock): Promise<MessagingClient> {
+  return MessagingClient.start({
+    origin, agent, account: await agent.accountName(), keyring: new Keyring(() => agent.keys()), outbox: new OutboxStore(vault, outboxLock),
     kms: {
       resource: async (uri) => (await agent.keys()).resource(uri),
       createResource: async (wanted) => (await agent.keys()).createResource(wanted),
@@ -63,8 +76,4 @@ export async function connectMessaging({ server, credentials, identityFingerprin
       deauthorize: async (uri) => (await agent.keys()).deauthorize(uri),
     },
   });
-  session.client = client;
-  addEventListener('online', () => client.reconnect());
-  for (const type of ['pointerdown', 'keydown']) addEventListener(type, () => void agent.active(), { passive: true }); // for the idle timeout
-  return client;
 }

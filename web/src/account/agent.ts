@@ -9,7 +9,7 @@ import type { LeafBinding, LeafProof } from './attestation';
 import { base64url, fromBase64, sha256 } from './bytes';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
-import { Identity } from './identity';
+import { Identity, isBot } from './identity';
 import type { DirectoryEntry, Grant, Organisation, Request, SignedIn, User } from './identity';
 import { fetchIssuer, fingerprintOf } from './issuer';
 import type { Issuer } from './issuer';
@@ -102,6 +102,11 @@ export class Agent {
     const device = await newDevice();
     const body = { email, password, deviceName: this.with.deviceName };
     await this.begin(await this.request<Grant>('POST', '/v1/session', { body, device }), device);
+  }
+
+  /** Signs a bot in. It renews its tokens in the same way. */
+  async signInWithKey(id: string, device: Device): Promise<void> {
+    await this.begin(await this.request<Grant>('POST', '/v1/session/key', { body: { id }, device }), device);
   }
 
   async signUp({ code, ...who }: SignUp): Promise<void> {
@@ -351,6 +356,7 @@ export class Agent {
   }
 
   private async renewed({ grant, device, seen }: Kept): Promise<Kept> {
+    if (isBot(grant.user.id)) return keeping(await this.request<Grant>('POST', '/v1/session/key', { body: { id: grant.user.id }, device }), device, seen);
     return keeping(await this.request<Grant>('POST', '/v1/session/refresh', { body: { refreshToken: grant.refreshToken }, device }), device, seen);
   }
 

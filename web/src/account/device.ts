@@ -53,3 +53,13 @@ export async function proof(d: Device, { method, url, token, nonce }: Proven, no
 export function random(): string {
   return base64url(crypto.getRandomValues(new Uint8Array(18)));
 }
+
+/** Imports the Ed25519 or P-256 key of a bot, in PKCS #8 and PEM. */
+export async function importDevice(pem: string): Promise<Device> {
+  const body = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(pem)?.[1];
+  if (!body) throw new TypeError('the key must be in PKCS #8 and PEM');
+  const der = Uint8Array.from(atob(body), (c) => c.charCodeAt(0));
+  const exportable = await subtle.importKey('pkcs8', der, 'Ed25519', true, ['sign'])
+    .catch(() => subtle.importKey('pkcs8', der, { name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign']));
+  return device({ privateKey: await subtle.importKey('pkcs8', der, exportable.algorithm, false, ['sign']), publicKey: exportable });
+}

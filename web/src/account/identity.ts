@@ -11,6 +11,11 @@ import type { Known } from './trust';
 export interface User { readonly id: string; readonly name: string; readonly email: string; readonly roles: readonly string[] }
 
 /** `domain` and `organization` are set for an account of a federated installation. */
+/** Reports whether an account, or the ID of a user, is that of a bot. */
+export function isBot(account: string): boolean {
+  return account.startsWith('b_');
+}
+
 export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string }
 
 /** What sign-up, sign-in and refresh answer. */

@@ -8,6 +8,7 @@ import { h, setAttribute, setText } from '../../ui/dom';
 import { icon } from '../../ui/icons';
 import type { Space } from '../space';
 import type { Presence } from '../wire';
+import { botTag } from './bottag';
 import { Composer } from './composer';
 import { toPlainText } from './content';
 import { hasTouchKeyboard, iconButton, isComposing, onChange, pathOfSpace, perform } from './context';
@@ -57,7 +58,7 @@ function header(context: Context, space: Space, detailsButton: HTMLElement): Par
     const { peer } = space.info;
     const about = peer ? [presence && describePresence(presence), client.directory.get(peer)?.email].filter(Boolean).join(' · ') : m(count === 1 ? 'memberCountOne' : 'memberCount', { count });
     who.replaceChildren(badgeAvatar(title, !peer, presence),
-      h('div', { class: 'msg-lines' }, h('div', { class: 'msg-tagged' }, h('h2', {}, title), external && externalTag()), h('span', { class: 'help' }, raw(about))));
+      h('div', { class: 'msg-lines' }, h('div', { class: 'msg-tagged' }, h('h2', {}, title), botTag(space.info.peer), external && externalTag()), h('span', { class: 'help' }, raw(about))));
   });
   return {
     element: h('header', { class: 'msg-bar' }, back, who, meet, detailsButton),

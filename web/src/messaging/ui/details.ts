@@ -9,6 +9,7 @@ import type { Entry } from '../../ui/menu';
 import { choice } from '../../ui/parts';
 import type { Space } from '../space';
 import type { Notify, Presence } from '../wire';
+import { botTag } from './bottag';
 import { PartCache, iconButton, onChange, perform, textButton } from './context';
 import type { Context, Part } from './context';
 import { confirmAction, maxTitleLength, openAddMembersDialog, visitDirect } from './dialogs';
@@ -71,7 +72,7 @@ function memberRow(context: Context, space: Space, account: string, moderator: b
   };
   const draw = onChange((name: Text, presence: Presence | undefined) => {
     more.ariaLabel = more.title = m('memberActions', { name });
-    const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), isExternal(client, account) && externalTag()];
+    const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), botTag(account), isExternal(client, account) && externalTag()];
     who.replaceChildren(badgeAvatar(name, false, presence),
       h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), ...describeAffiliation(client.directory.get(account))));
   });

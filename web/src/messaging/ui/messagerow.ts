@@ -12,6 +12,7 @@ import type { MessagingClient } from '../client';
 import type { Message } from '../message';
 import type { OutboxEntry } from '../outboxstore';
 import type { Space } from '../space';
+import { botTag } from './bottag';
 import { emojiEntries } from './composer';
 import { renderContent, toPlainText } from './content';
 import { PartCache, iconButton, onChange, perform, textButton } from './context';
@@ -32,7 +33,7 @@ export interface RowHost {
 function renderHead(client: MessagingClient, sender: string, created: Date | null): HTMLElement {
   const name = nameOf(client, sender);
   const time = created && h('time', { title: raw(created.toLocaleString(language(), { dateStyle: 'full', timeStyle: 'short' })) }, clock(created));
-  return h('div', { class: 'msg-head' }, avatar(name), h('strong', { title: raw(client.directory.get(sender)?.email ?? '') }, name), isExternal(client, sender) && externalTag(sender), time);
+  return h('div', { class: 'msg-head' }, avatar(name), h('strong', { title: raw(client.directory.get(sender)?.email ?? '') }, name), botTag(sender), isExternal(client, sender) && externalTag(sender), time);
 }
 
 export function noticeRow({ client }: Context, { kind, sender, accounts }: Message): Part {

@@ -11,6 +11,7 @@ import { languageChoice } from '../../ui/parts';
 import type { Person } from '../directory';
 import type { Space } from '../space';
 import type { Presence } from '../wire';
+import { botTag } from './bottag';
 import { PartCache, iconButton, isComposing, onChange, pathOfSpace, perform } from './context';
 import type { Context, Part } from './context';
 import { openDirectDialog, openGroupDialog, visitDirect } from './dialogs';
@@ -86,7 +87,7 @@ function spaceRow({ app, client }: Context, space: Space, selected: () => string
     const mark = (name: string, label: Text, content: Node | Text): HTMLElement => h('span', { class: name, role: 'img', label, title: label }, content);
     anchor.classList.toggle('unread', unread > 0 && !muted);
     anchor.replaceChildren(...[
-      badgeAvatar(title, !space.info.peer, presence), h('span', { class: 'msg-name' }, title), external && externalTag(),
+      badgeAvatar(title, !space.info.peer, presence), h('span', { class: 'msg-name' }, title), botTag(space.info.peer), external && externalTag(),
       muted && mark('msg-muted', m('muted'), icon('soundOff')),
       mentioned && mark('msg-badge mention', m('mentionsYou'), raw('@')),
       unread > 0 && mark(`msg-badge count${attention ? '' : ' quiet'}`, m('unreadCount', { count: unread }), raw(unread > 99 ? '99+' : String(unread))),

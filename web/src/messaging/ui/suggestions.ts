@@ -5,6 +5,7 @@ import type { Text } from '../../i18n';
 import { h } from '../../ui/dom';
 import { avatar } from '../../ui/parts';
 import type { Person } from '../directory';
+import { botTag } from './bottag';
 import { describeAffiliation, externalTag } from './names';
 
 let lists = 0;
@@ -68,6 +69,6 @@ export class Suggestions {
 }
 
 export function describePerson(person: Person): HTMLElement[] {
-  const name = h('span', { class: 'msg-tagged' }, h('span', {}, raw(person.name)), person.organization !== undefined && externalTag());
+  const name = h('span', { class: 'msg-tagged' }, h('span', {}, raw(person.name)), botTag(person.account), person.organization !== undefined && externalTag());
   return [avatar(person.name), h('span', { class: 'msg-lines' }, name, ...describeAffiliation(person))];
 }

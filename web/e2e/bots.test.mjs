@@ -1,0 +1,52 @@
+// A bot on the TypeScript SDK, and its label in the messages page.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { chromium, root, Server } from './lab.mjs'
+import { Device } from './messaging.mjs'
+
+test('a bot on the SDK answers mentions and is labeled (BT1, BT4)', { timeout: 240_000 }, async (t) => {
+  const site = createServer((_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<!doctype html>')).listen(0, '127.0.0.1').unref()
+  await once(site, 'listening')
+  const siteOrigin = `http://localhost:${site.address().port}`
+  const server = new Server(`[server]\nembedders = ["${siteOrigin}"]\n`)
+  await server.start()
+  t.after(() => server.stop())
+  const browser = await chromium()
+  t.after(() => browser.close())
+  const alice = await Device.open(browser, server, 'Alice Moreau')
+  await alice.claim(server)
+  const keyFile = join(server.data, 'bot.pem')
+  const id = String(execFileSync(server.binary, ['ctl', '-data', server.data, 'bots', 'create', 'Echo', '-owner', alice.email, '-key-file', keyFile])).trim()
+
+  const { page } = await browser.person('SDK', siteOrigin, { tone: 440, hue: 200 })
+  await page.evaluate(async (options) => {
+    const { connectBot, isBot } = await import(`${options.server}/sdk/v1/sotto.js`)
+    const client = await connectBot(options)
+    window.received = []
+    client.on('message', (space, { sender, content }, isNew) => {
+      if (!isNew || !content || isBot(sender)) return
+      window.received.push(content.text)
+      void client.send(space, { text: 'At your service.' })
+    })
+  }, { server: server.url, id, key: readFileSync(keyFile, 'utf8') })
+
+  await alice.page.goto(`${server.url}/messages`)
+  await alice.createGroup('Release', ['Echo'])
+  await alice.send('Not for the bot')
+  await alice.row('Not for the bot')
+  await alice.composer().pressSequentially('@Ec')
+  await alice.see('[role=option] .msg-tag.bot', 'Bot')
+  await alice.page.keyboard.press('Enter')
+  await alice.composer().pressSequentially('are you there?')
+  await alice.page.keyboard.press('Enter')
+  await (await alice.row('At your service.')).locator('.msg-tag.bot').waitFor()
+  assert.deepEqual(await page.evaluate(() => window.received.map((text) => text.split('> ')[1])), ['are you there?'])
+  await alice.audit()
+  mkdirSync(join(root, 'web/e2e/out'), { recursive: true })
+  await alice.page.screenshot({ path: join(root, 'web/e2e/out/bot.png'), animations: 'disabled' })
+})

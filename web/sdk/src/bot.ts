@@ -1,0 +1,48 @@
+// Signs a bot in with its key. Nothing is stored.
+
+import { Agent } from '../../src/account/agent';
+import { importDevice } from '../../src/account/device';
+import { memory } from '../../src/account/vault';
+import type { MessagingClient } from '../../src/messaging/client';
+import type { Lock } from '../../src/messaging/outboxstore';
+import { pinIdentity, startClient } from './messaging';
+
+/** The options of {@link connectBot}. */
+export interface BotOptions {
+  /** The appliance's URL, such as `https://meet.example.org`. */
+  server: string;
+  /** The ID of the bot, which starts with `b_`. */
+  id: string;
+  /** The text of the bot's key file. */
+  key: string;
+  /** The fingerprint of the identity service. Without it, the bot trusts the service that the appliance names. */
+  identityFingerprint?: string;
+}
+
+function newLock(): Lock {
+  let last: Promise<unknown> = Promise.resolve();
+  return (work) => {
+    const result = last.then(work);
+    last = result.catch(() => undefined);
+    return result;
+  };
+}
+
+/** Resolves to a connected client of a bot. It closes when the bot is deleted or its key is replaced. */
+export async function connectBot({ server, id, key, identityFingerprint }: BotOptions): Promise<MessagingClient> {
+  const { origin } = new URL(server);
+  const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
+  const vault = memory();
+  if (identityFingerprint) await pinIdentity(vault, fetchFromServer, identityFingerprint);
+  let client: MessagingClient | null = null;
+  const agent = new Agent({
+    origin, vault, deviceName: '', fetch: fetchFromServer, alone: newLock(), tell: () => undefined,
+    changed({ user }) {
+      if (!user) client?.close();
+    },
+  });
+  await agent.start();
+  await agent.signInWithKey(id, await importDevice(key));
+  client = await startClient(origin, agent, vault, newLock());
+  return client;
+}
