@@ -3030,39 +3030,51 @@ async function wr(e, { method: t, url: n, token: r, nonce: i }, a = Date.now()) 
 function Tr() {
 	return S(crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(18)));
 }
+async function Er(e) {
+	let t = /-----BEGIN PRIVATE KEY-----([\s\w+/=]+)-----END/.exec(e)?.[1];
+	if (!t) throw TypeError("the key must be in PKCS #8 and PEM");
+	let n = Uint8Array.from(atob(t), (e) => e.charCodeAt(0)), r = await yr.importKey("pkcs8", n, "Ed25519", !0, ["sign"]).catch(() => yr.importKey("pkcs8", n, {
+		name: "ECDSA",
+		namedCurve: "P-256"
+	}, !0, ["sign"]));
+	return xr({
+		privateKey: await yr.importKey("pkcs8", n, r.algorithm, !1, ["sign"]),
+		publicKey: r
+	});
+}
 // src/account/attestation.ts
-var { subtle: Er } = crypto, Dr = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
-async function Or(e, t, n) {
+var { subtle: Dr } = crypto, Or = ({ room: e, participant: t, signatureKey: n }) => y(v("sotto e2ee 1 leaf"), b(0, 1), He(v(e)), He(v(t)), He(n));
+async function kr(e, t, n) {
 	return {
 		attestation: t,
 		key: e.jwk,
-		signature: S(await Sr(e, Dr(n)))
+		signature: S(await Sr(e, Or(n)))
 	};
 }
-async function kr(e, t, n) {
+async function Ar(e, t, n) {
 	try {
-		let { attestation: r, key: i, signature: a } = e, o = await Ar(r, n), s = jr(i);
+		let { attestation: r, key: i, signature: a } = e, o = await jr(r, n), s = Mr(i);
 		if (!o || o.jkt !== S(await We(v(JSON.stringify(s))))) return null;
 		let c = s.kty === "EC" ? {
 			name: "ECDSA",
 			namedCurve: "P-256",
 			hash: "SHA-256"
-		} : { name: "Ed25519" }, l = await Er.importKey("jwk", s, c, !1, ["verify"]);
-		return await Er.verify(c, l, C(a), Dr(t)) ? o : null;
+		} : { name: "Ed25519" }, l = await Dr.importKey("jwk", s, c, !1, ["verify"]);
+		return await Dr.verify(c, l, C(a), Or(t)) ? o : null;
 	} catch {
 		return null;
 	}
 }
-async function Ar(e, t) {
+async function jr(e, t) {
 	let [n, r = "", i = "", ...a] = e.split(".");
 	if (n !== "sa1" || a.length > 0) return null;
 	for (let e of t) {
-		let t = await Er.importKey("raw", e, "Ed25519", !1, ["verify"]);
-		if (await Er.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
+		let t = await Dr.importKey("raw", e, "Ed25519", !1, ["verify"]);
+		if (await Dr.verify("Ed25519", t, C(i), v(`${n}.${r}`))) return JSON.parse(new TextDecoder().decode(C(r)));
 	}
 	return null;
 }
-function jr(e) {
+function Mr(e) {
 	return e.kty === "EC" ? {
 		crv: "P-256",
 		kty: "EC",
@@ -3075,7 +3087,7 @@ function jr(e) {
 	};
 }
 // src/e2ee/identities.ts
-var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
+var Nr = 6e4, Pr = 2e3, Fr = 6e4, Ir = 864e5, Lr = class {
 	service = null;
 	provider;
 	room;
@@ -3086,7 +3098,7 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 	pending = /* @__PURE__ */ new Set();
 	issuer = null;
 	running = !1;
-	retryMs = Nr;
+	retryMs = Pr;
 	retryTimer;
 	constructor(e, t, n) {
 		this.provider = e, this.room = t, this.changed = n;
@@ -3132,7 +3144,7 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 		clearTimeout(this.retryTimer), this.pending.clear();
 	}
 	noteJoins(e, t) {
-		let n = Date.now() - (this.sources.has(e) ? 0 : Fr);
+		let n = Date.now() - (this.sources.has(e) ? 0 : Ir);
 		this.sources.add(e);
 		for (let e of t) this.joinTimes.has(e) || this.joinTimes.set(e, n);
 	}
@@ -3141,7 +3153,7 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 			this.running = !0;
 			try {
 				for (let e of this.pending) e.result = await this.verify(e), this.pending.delete(e);
-				this.retryMs = Nr;
+				this.retryMs = Pr;
 			} catch (e) {
 				let { code: t } = a(e);
 				_("identity service unavailable", t), this.service = t === "identity_changed" || t === "untrusted" ? "mismatch" : "unreachable", this.markPendingUnverified(), this.pending.size > 0 && this.scheduleRetry();
@@ -3152,14 +3164,14 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 	scheduleRetry() {
 		this.retryTimer = setTimeout(() => {
 			this.retryTimer = void 0, this.run();
-		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Pr);
+		}, this.retryMs), this.retryMs = Math.min(2 * this.retryMs, Fr);
 	}
 	markPendingUnverified() {
 		for (let e of this.pending) e.result = { state: "unverified" };
 	}
 	async verify({ leaf: e, proof: t, seenAt: n }) {
-		let r = await this.issuerSince(n - Mr), i = await kr(t, e, r.keys);
-		i ||= (r = await this.issuerSince(n), await kr(t, e, r.keys));
+		let r = await this.issuerSince(n - Nr), i = await Ar(t, e, r.keys);
+		i ||= (r = await this.issuerSince(n), await Ar(t, e, r.keys));
 		let a = (this.joinTimes.get(e.participant) ?? n) + r.clockOffsetMs;
 		return !i || !(a < i.exp * 1e3) ? { state: "unverified" } : {
 			state: "verified",
@@ -3178,13 +3190,13 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 		}
 		return this.issuer;
 	}
-}, Lr = 4096, A = class extends Error {
+}, Rr = 4096, A = class extends Error {
 	kind;
 	member;
 	constructor(e, t, n = "") {
 		super(t), this.member = n, this.kind = e;
 	}
-}, Rr = class {
+}, zr = class {
 	mls;
 	room;
 	self;
@@ -3213,7 +3225,7 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 			epochOffset: e.epoch - 1
 		})) : this.entered?.mls;
 		if (!t || !e.create && e.epoch !== this.lastEpoch + 1) throw new A("handshake", "the task does not fit the group");
-		let n = Br(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
+		let n = Vr(t), r = [...n].filter(([n, r]) => n !== t.ownLeaf && !e.keep.includes(r.participant)).map(([e]) => e), i = new Set([...n].filter(([e]) => !r.includes(e)).map(([, e]) => e.participant)), a = (e) => t.commit(r, e.map((e) => C(e.keyPackage))), o = [];
 		for (let t of e.add) !i.has(t.participant) && await this.isAcceptable(t) && (o.push(t), i.add(t.participant));
 		let s = await a(o).catch(async () => {
 			let e = o;
@@ -3264,15 +3276,15 @@ var Mr = 6e4, Nr = 2e3, Pr = 6e4, Fr = 864e5, Ir = class {
 		let o = {
 			number: e,
 			mls: t,
-			members: Br(t)
+			members: Vr(t)
 		};
-		zr(this.entered, o, r);
+		Br(this.entered, o, r);
 		for (let { participant: e, connector: t } of o.members.values()) if (t?.admittedBy === this.self.participant && this.sponsored.get(e) !== t.key) throw new A("connector", "a connector names this client, which did not add it");
 		for (let e of t.leaves) this.signatureKeys.set(nt(e.credential).participant, e.signatureKey);
 		return this.leave(), this.entered = o, this.lastEpoch = e, o;
 	}
 };
-function zr(e, { mls: t, members: n }, r) {
+function Br(e, { mls: t, members: n }, r) {
 	let i = t.committer === null ? void 0 : n.get(t.committer);
 	for (let [t, { participant: a, connector: o }] of n) {
 		if (!o) continue;
@@ -3281,13 +3293,13 @@ function zr(e, { mls: t, members: n }, r) {
 		if (i && (i.connector || s && i.participant !== o.admittedBy)) throw new A("connector", "a connector commits, or was added by another member than its host");
 	}
 }
-function Br({ leaves: e }) {
+function Vr({ leaves: e }) {
 	let t = new Map(e.map((e) => [e.index, rt(e)]));
 	if (new Set([...t.values()].map((e) => e.participant)).size < t.size) throw new A("hidden", "two leaves name one participant");
-	if (e.some((e) => e.index >= Lr)) throw new A("handshake", "the group is too large");
+	if (e.some((e) => e.index >= Rr)) throw new A("handshake", "the group is too large");
 	return t;
 }
-function Vr(e, t, n, r) {
+function Hr(e, t, n, r) {
 	let i = Date.now(), a = (e, t) => {
 		let n = new Set([...t?.members.values() ?? []].map((e) => e.participant));
 		return [...e?.members.values() ?? []].filter((e) => !n.has(e.participant));
@@ -3314,14 +3326,14 @@ function Vr(e, t, n, r) {
 	];
 }
 // src/wire.ts
-var Hr = "sotto.v1", Ur = {
+var Ur = "sotto.v1", Wr = {
 	frameBytes: 65536,
 	chatBytes: 2048,
 	nameChars: 64,
 	publications: 8,
 	tracksPerRequest: 64,
 	viewPixels: 16384
-}, Wr = {
+}, Gr = {
 	normal: 1e3,
 	goingAway: 1001,
 	violation: 1008,
@@ -3331,7 +3343,7 @@ var Hr = "sotto.v1", Ur = {
 	removed: 4003,
 	expired: 4004,
 	moved: 4005
-}, Gr = 4096, Kr = class {
+}, Kr = 4096, qr = class {
 	keys;
 	hooks;
 	nonces = /* @__PURE__ */ new Map();
@@ -3388,7 +3400,7 @@ var Hr = "sotto.v1", Ur = {
 	async seal(e, t, n) {
 		let r = await this.hooks.sendEpoch();
 		if (r === null) return { text: t };
-		if (v(t).length > Ur.chatBytes) throw new i("too_large");
+		if (v(t).length > Wr.chatBytes) throw new i("too_large");
 		if ($e(t) !== t || t.trim() === "") throw new i("bad_request", "the text is empty or has control characters");
 		return {
 			text: "",
@@ -3409,12 +3421,12 @@ var Hr = "sotto.v1", Ur = {
 		}), null) : this.nonces.has(a.nonce) && this.nonces.get(a.nonce) !== n ? (this.hooks.alarm({
 			kind: "replayed",
 			name: r
-		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Gr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
+		}), null) : (this.nonces.set(a.nonce, n ?? ""), this.nonces.size > Kr && this.nonces.delete(this.nonces.keys().next().value ?? ""), {
 			...a.fields,
-			text: $e(o.slice(0, Ur.chatBytes))
+			text: $e(o.slice(0, Wr.chatBytes))
 		});
 	}
-}, qr = 15e3, Jr = class {
+}, Jr = 15e3, Yr = class {
 	present = /* @__PURE__ */ new Set();
 	leftAt = /* @__PURE__ */ new Map();
 	departedAt = /* @__PURE__ */ new Map();
@@ -3424,7 +3436,7 @@ var Hr = "sotto.v1", Ur = {
 	update(e, t, n) {
 		let r = new Set(e);
 		for (let e of this.present) r.has(e) || this.leftAt.set(e, n);
-		for (let [e, t] of this.leftAt) n - t > qr && this.leftAt.delete(e);
+		for (let [e, t] of this.leftAt) n - t > Jr && this.leftAt.delete(e);
 		this.breakoutsOpen && !t && (this.breakoutsClosedAt = n), this.present = r, this.breakoutsOpen = t;
 	}
 	noteDeparture(e, t) {
@@ -3442,12 +3454,12 @@ var Hr = "sotto.v1", Ur = {
 	knows(e, t) {
 		if (this.present.has(e)) return !0;
 		let n = this.departedAt.get(e);
-		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= qr : t - n <= qr;
+		return n === void 0 ? this.breakoutsOpen ? !0 : t - Math.max(this.breakoutsClosedAt, this.leftAt.get(e) ?? -Infinity) <= Jr : t - n <= Jr;
 	}
-}, Yr = {
+}, Xr = {
 	admit: 6e4,
 	dial: 18e4
-}, Xr = class {
+}, Zr = class {
 	self;
 	consents = /* @__PURE__ */ new Map();
 	constructor(e) {
@@ -3467,7 +3479,7 @@ var Hr = "sotto.v1", Ur = {
 	admit(e, t) {
 		return this.consents.get(e.connector?.admission ?? "")?.admit(e, t) ?? !1;
 	}
-}, Zr = class {
+}, Qr = class {
 	messages;
 	send;
 	state;
@@ -3533,7 +3545,7 @@ var Hr = "sotto.v1", Ur = {
 			lines: r.filter((e) => e !== null)
 		};
 	}
-}, Qr = 5e3, $r = 1e3, ei = class {
+}, $r = 5e3, ei = 1e3, ti = class {
 	frames;
 	changed;
 	firstEpoch = Infinity;
@@ -3552,7 +3564,7 @@ var Hr = "sotto.v1", Ur = {
 	}
 	async follow({ phase: e, epoch: t, fallback: n }) {
 		let r = n.length > 0;
-		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), $r)), await this.applySendMode());
+		r && (clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = !0, await this.frames.acceptPlaintext(!0)), e === "execute" && (this.sendsPlaintext = r, this.sendEpoch = Math.max(this.sendEpoch, t), !r && this.acceptsPlaintext && (this.drainTimer ??= setTimeout(() => void this.endPlaintext().then(this.changed), ei)), await this.applySendMode());
 	}
 	async endPlaintext() {
 		clearTimeout(this.drainTimer), this.drainTimer = void 0, this.acceptsPlaintext = this.sendsPlaintext = !1, await Promise.all([this.frames.acceptPlaintext(!1), this.applySendMode()]);
@@ -3561,7 +3573,7 @@ var Hr = "sotto.v1", Ur = {
 		(e !== this.lastEpoch + 1 || this.firstEpoch === Infinity) && (this.firstEpoch = e), this.lastEpoch = e;
 		let t = setTimeout(() => {
 			this.switchTimers.delete(t), this.sendEpoch >= e || (this.sendEpoch = e, this.applySendMode().then(this.changed));
-		}, Qr);
+		}, $r);
 		return this.switchTimers.add(t), this.applySendMode();
 	}
 	pause(e) {
@@ -3577,14 +3589,14 @@ var Hr = "sotto.v1", Ur = {
 		let e = this.hasSendKey && !this.paused ? this.sendEpoch : "nothing";
 		return this.frames.setSendMode(this.sendsPlaintext ? "plaintext" : e);
 	}
-}, ti = 6e4, ni = 15e3, ri = 5e3, ii = 1e3, ai = [
+}, ni = 6e4, ri = 15e3, ii = 5e3, ai = 1e3, oi = [
 	"policy",
 	"client",
 	"whip",
 	"whep",
 	"recording",
 	"telephone"
-], oi = /* @__PURE__ */ new Uint8Array(), si = (e) => e.exportSecret("sotto chat history 1", oi, 16), ci = class {
+], si = /* @__PURE__ */ new Uint8Array(), ci = (e) => e.exportSecret("sotto chat history 1", si, 16), li = class {
 	frames;
 	text;
 	consent;
@@ -3595,7 +3607,7 @@ var Hr = "sotto.v1", Ur = {
 	transitions;
 	identities;
 	chatKeys = new ur();
-	rosterWatch = new Jr();
+	rosterWatch = new Yr();
 	frameWatch = new _r();
 	rosterTimer;
 	queue = Promise.resolve();
@@ -3605,10 +3617,10 @@ var Hr = "sotto.v1", Ur = {
 	hasStarted = !1;
 	closed = !1;
 	constructor(e, t, { room: n, participant: r, roster: i }, a) {
-		this.store = t, this.hooks = a, this.consent = new fr(r), this.telephones = new Xr(r), this.frames = e.createFrames({
+		this.store = t, this.hooks = a, this.consent = new fr(r), this.telephones = new Zr(r), this.frames = e.createFrames({
 			report: (e) => this.checkFrames(e),
 			failed: a.failed
-		}), this.transitions = new ei(this.frames, () => this.publish()), this.identities = new Ir(a.identity, n, () => this.enqueue(async () => {})), this.membership = new Rr(e.mls, n, {
+		}), this.transitions = new ti(this.frames, () => this.publish()), this.identities = new Lr(a.identity, n, () => this.enqueue(async () => {})), this.membership = new zr(e.mls, n, {
 			participant: r,
 			name: i.find((e) => e.id === r)?.name ?? ""
 		}, {
@@ -3624,16 +3636,16 @@ var Hr = "sotto.v1", Ur = {
 				name: e
 			})
 		});
-		let o = new Kr(this.chatKeys, {
+		let o = new qr(this.chatKeys, {
 			sendEpoch: () => this.chatEpoch(),
 			keysSettled: () => this.waitFor(() => this.membership.current !== null),
 			plaintextAllowed: async (e) => (await this.queue, this.pin === "" && (!e || this.transitions.mode === "fallback")),
 			alarm: (e) => this.alarm(e)
 		});
-		this.text = new Zr(o, a.request, () => t.get());
+		this.text = new Qr(o, a.request, () => t.get());
 	}
 	start(e) {
-		this.rosterTimer = setInterval(() => this.checkRoster(), ii), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
+		this.rosterTimer = setInterval(() => this.checkRoster(), ai), this.noteRoster(), this.enqueue(() => this.follow(e)), this.enqueue(() => this.offerKeyPackage());
 	}
 	get started() {
 		return this.hasStarted;
@@ -3661,7 +3673,7 @@ var Hr = "sotto.v1", Ur = {
 				this.alarm({
 					kind: "refused",
 					name: ""
-				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ri);
+				}), setTimeout(() => this.enqueue(() => this.offerKeyPackage()), ii);
 				return;
 		}
 	}
@@ -3715,7 +3727,7 @@ var Hr = "sotto.v1", Ur = {
 			fallback: []
 		}, this.inFallback && this.update({ set: {
 			mode: "fallback",
-			causes: li(e),
+			causes: ui(e),
 			policy: e.policy
 		} }), await this.transitions.follow(this.state);
 	}
@@ -3737,10 +3749,10 @@ var Hr = "sotto.v1", Ur = {
 		let { commit: t, welcome: n, next: r, refused: i } = await this.membership.commit(e), a = {
 			commit: S(t),
 			welcome: n ? S(n) : "",
-			chatKeys: n ? await this.chatKeys.wrap(await si(r)) : ""
+			chatKeys: n ? await this.chatKeys.wrap(await ci(r)) : ""
 		};
 		for (let t = !0; t;) {
-			let n = { ...a }, r = ti;
+			let n = { ...a }, r = ni;
 			for (let e of [
 				"commit",
 				"welcome",
@@ -3758,17 +3770,17 @@ var Hr = "sotto.v1", Ur = {
 		let r = this.membership.current !== null, i = await t().catch((t) => {
 			throw t instanceof A && t.kind === "rollback" || this.send(this.hooks.request("e2ee.reset", { epoch: e })), t;
 		}), { mls: a, members: o } = i;
-		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", oi, 16)), n && await this.chatKeys.unwrap(await si(a), n, e).catch(() => this.alarm({
+		this.identities.noteLeaves(a.leaves), this.chatKeys.add(e, await a.exportSecret("sotto chat 1", si, 16)), n && await this.chatKeys.unwrap(await ci(a), n, e).catch(() => this.alarm({
 			kind: "message",
 			name: ""
 		})), await this.frames.addEpoch({
 			epoch: e,
 			ownLeaf: a.ownLeaf,
-			baseKey: await a.exportSecret("SFrame 1.0 Base Key", oi, 16),
+			baseKey: await a.exportSecret("SFrame 1.0 Base Key", si, 16),
 			senders: new Map([...o].map(([e, t]) => [e, t.participant]))
 		}), _("e2ee epoch", e);
 		let s = !r && this.store.get().encryption.log.length > 0;
-		this.update({ log: Vr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
+		this.update({ log: Hr(this.previous, i, s, (e) => this.rosterWatch.wasListed(e)) }), this.previous = i, this.checkRoster(), await this.transitions.entered(e);
 	}
 	async chatEpoch() {
 		if (await this.waitFor(() => this.inFallback || this.membership.current !== null), this.inFallback) return null;
@@ -3777,7 +3789,7 @@ var Hr = "sotto.v1", Ur = {
 		return e.number;
 	}
 	async waitFor(e) {
-		let t = performance.now() + ni;
+		let t = performance.now() + ri;
 		for (await this.queue; !e() && !this.closed && performance.now() < t; await this.queue) await new Promise((e) => {
 			this.waiting.push(e), setTimeout(e, t - performance.now());
 		});
@@ -3836,49 +3848,49 @@ var Hr = "sotto.v1", Ur = {
 		});
 	}
 };
-function li({ fallback: e }) {
+function ui({ fallback: e }) {
 	return Array.from(e.slice(0, 16), (e) => ({
-		kind: ai.find((t) => t === e?.kind) ?? "policy",
+		kind: oi.find((t) => t === e?.kind) ?? "policy",
 		name: typeof e?.name == "string" ? e.name : ""
 	}));
 }
 // src/e2ee/sframe/worker.ts?worker&inline
-var ui = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", di = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", ui], { type: "text/javascript;charset=utf-8" });
-function fi(e) {
+var di = "(function(){function e(e){let t=new Uint8Array(e.reduce((e,t)=>e+t.length,0)),n=0;for(let r of e)t.set(r,n),n+=r.length;return t}function t(e,t){let n=new Uint8Array(t);for(let r=t-1;e>0&&r>=0;r--,e=Math.floor(e/256))n[r]=e%256;return n}function n(e){return Uint8Array.from(e.match(/../g)??[],e=>parseInt(e,16))}function r(n,r){let a=i(n),o=i(r);return e([[(a?7+a:n)<<4|(o?7+o:r)],t(n,a),t(r,o)])}function i(e){if(e<8)return 0;let t=1;for(;e>=256**t;)t++;return t}function a(e){let t=e[0];if(t===void 0)return null;let n=1,r=t=>{if(t<8)return t;let r=0;for(let i=7;i<t;i++)r=r*256+(e[n++]??NaN);return r},i=r(t>>4),a=r(t&15);return Number.isSafeInteger(i)&&Number.isSafeInteger(a)?{kid:i,counter:a,length:n}:null}function o(e){let t=crypto.subtle.importKey(`raw`,e,`HKDF`,!1,[`deriveKey`,`deriveBits`]);return e.fill(0),t}var s=class n{kid;key;salt;constructor(e,t,n){this.kid=e,this.key=t,this.salt=n}static async derive(r,i){let a=n=>({name:`HKDF`,hash:`SHA-256`,salt:/* @__PURE__ */ new Uint8Array,info:e([new TextEncoder().encode(n),t(i,8),t(4,2)])}),[o,s]=await Promise.all([crypto.subtle.deriveKey(a(`SFrame 1.0 Secret key `),r,{name:`AES-GCM`,length:128},!1,[`encrypt`,`decrypt`]),crypto.subtle.deriveBits(a(`SFrame 1.0 Secret salt `),r,96)]);return new n(i,o,new Uint8Array(s))}async encrypt(t,n,i){let a=r(this.kid,t),o=await crypto.subtle.encrypt(this.buildParameters(t,a,n),this.key,i);return e([a,new Uint8Array(o)])}async decrypt(e,t,n){let r=this.buildParameters(e.counter,n.subarray(0,e.length),t);try{return new Uint8Array(await crypto.subtle.decrypt(r,this.key,n.subarray(e.length)))}catch{return null}}buildParameters(n,r,i){let a=t(n,12);for(let e=0;e<12;e++)a[e]^=this.salt[e];return{name:`AES-GCM`,iv:a,additionalData:e([r,i])}}};let c=4096;var l=class{highest=-1;seen=new Uint8Array(c);arrivals=[];isFresh(e){return e>this.highest||e>this.highest-4096&&!this.seen[e%4096]}accept(e,t){if(!this.isFresh(e))return!1;for(let t=Math.max(this.highest+1,e-c);t<e;t++)this.seen[t%c]=0;return this.highest=Math.max(this.highest,e),this.seen[e%c]=1,e>this.highest-512&&(this.arrivals[e%512]=t),!0}findArrival(e){return e>this.highest-512?this.arrivals[e%512]:void 0}};let u=[`microphone`,`camera`,`screen`,`screen-audio`],d=4095;var f=class{sendMode=`nothing`;acceptsPlaintext=!1;epochs=/* @__PURE__ */ new Map;counters=/* @__PURE__ */ new Map;latest=-1;addEpoch({epoch:e,baseKey:t,ownLeaf:n,senders:r}){e<=this.latest?t.fill(0):(this.latest=e,this.epochs.set(e%256,{epoch:e,ownLeaf:n,senders:r,baseKey:o(t),contexts:/* @__PURE__ */ new Map}),setTimeout(()=>{for(let[t,n]of this.epochs)n.epoch<e&&this.epochs.delete(t)},1e4))}findContext(e){let t=this.epochs.get(e%256);if(!t)return null;let n=t.contexts.get(e);if(!n){let r=u[Math.floor(e/2**20)],i=t.senders.get(e>>8&d);if(r===void 0||i===void 0)return null;let a=t.baseKey.then(t=>s.derive(t,e));n={origin:{participant:i,source:r},key:a,window:new l},t.contexts.set(e,n)}return n}async encrypt(e,t,n){let r=typeof this.sendMode==`number`?this.epochs.get(this.sendMode%256):void 0;if(!r||r.epoch!==this.sendMode||r.ownLeaf>d)return null;let i=u.indexOf(e)<<20|r.ownLeaf<<8|r.epoch%256,a=this.findContext(i);if(!a)return null;let o=this.counters.get(i)??0;return this.counters.set(i,o+1),(await a.key).encrypt(o,t,n)}};function p(e){let t=[];for(let n=0;n<e.length;){let r=e[n++],i=e.subarray(n,r&4?++n:n),a=e.length-n;if(r&2){a=0;for(let t=0,r=!0;r;t++){let i=e[n++];if(i===void 0||t===4)return[];a|=(i&127)<<7*t,r=i>127}}if(a<0||n+a>e.length)return[];t.push({type:r>>3&15,extension:i,payload:e.subarray(n,n+a)}),n+=a}return t}function m({type:e,extension:t,payload:n}){let r=[e<<3|(t.length?4:0)|2,...t],i=n.length;for(;i>127;i>>=7)r.push(i&127|128);return r.push(i),[r,n]}let h={id:5,split(t){let n=p(t),r=n.at(-1);if(!r)return null;let i=n.find(e=>e.type===1);return{plaintext:t,wrap:t=>e([...i?m(i):[],...m({type:6,extension:r.extension,payload:t})])}},extract:e=>p(e).filter(e=>e.type===6).map(e=>({ciphertext:e.payload}))},g=[0,0,0,1];function _(e,t){for(let n=e.indexOf(1,t+2);n>=0;n=e.indexOf(1,n+1))if(e[n-1]===0&&e[n-2]===0)return n+1;return-1}function v(e){let t=[];for(let n=_(e,0);n>=0;){let r=_(e,n),i=r<0?e.length:r-3;for(;i>n&&e[i-1]===0;)i--;let a=e.subarray(n,i),o=(a[0]??0)&31;if(o===1||o===5)return{parameterSets:t,slice:a};(o===7||o===8)&&t.push(a),n=r}return null}function y(e){let t=0;for(let n=1;n<=4;n++)t=t<<8|(e[n]??0);let n=0;for(let e=0;e<3;e++){if(n>=32)return 0;n+=2*Math.clz32(t<<n)+1}let r=1+Math.ceil(n/8);return n>32||r>e.length?0:r}function b(e){let t=[],n=0;for(let r=e.indexOf(0);r>=0;r=e.indexOf(0,r+1))e[r+1]!==0||(e[r+2]??4)>3||(t.push(e.subarray(n,r+2),Uint8Array.of(3)),n=++r+1);return t.push(e.subarray(n)),t}function x(t){let n=[],r=0;for(let e=t.indexOf(3,2);e>=0;e=t.indexOf(3,e+1))t[e-1]===0&&t[e-2]===0&&(n.push(t.subarray(r,e)),r=e+1);return r===0?t:e([...n,t.subarray(r)])}let S={id:4,split(t){let n=v(t),r=n?y(n.slice):0;return!n||r===0?null:{plaintext:t,wrap:t=>e([...n.parameterSets.flatMap(e=>[g,e]),g,...b(e([n.slice.subarray(0,r),t,[128]]))])}},extract(e){let t=v(e);if(!t)return[];let n=x(t.slice),r=y(n);return r>0&&n.at(-1)===128?[{ciphertext:n.subarray(r,-1)}]:[]}};function C(e){return{id:e,split:e=>({plaintext:e,wrap:e=>e}),extract:e=>[{ciphertext:e}]}}function w(e){let t=(e[0]??0)&1?1:10;return e.length<t?null:e.subarray(0,t)}let T={opus:C(1),vp8:{id:2,split(t){let n=w(t);return n&&{prefix:n,plaintext:t.subarray(n.length),wrap:t=>e([n,t])}},extract(e){let t=w(e);return t?[{prefix:t,ciphertext:e.subarray(t.length)}]:[]}},vp9:C(3),h264:S,av1:h};function E(t,n){return e([[t.id],n??[]])}let D=/* @__PURE__ */ new Map([[`audio/opus`,`opus`],[`audio/red`,`red`],[`video/vp8`,`vp8`],[`video/vp9`,`vp9`],[`video/h264`,`h264`],[`video/av1`,`av1`]]);function O(e,t){let n=D.get(e?.toLowerCase()??``)??null;return n===`opus`&&t===63?`red`:n}var k=class{request;interrupted=!1;requestedAt=-1/0;constructor(e){this.request=e}noteDropped(e){e.type!==`audio`&&(this.interrupted=!0)}checkDecodable(e){if(e.type!==`delta`&&(this.interrupted=!1),!this.interrupted)return!0;let t=performance.now();return t-this.requestedAt>=500&&(this.requestedAt=t,this.request()),!1}};let A=1023;function j(e){let t=0;for(;e[4*t]===239;)t++;if(e[4*t]!==111||t>32)return null;let n=[],r=4*t+1;for(let i=0;i<t;i++){let t=e[4*i+1]<<16|e[4*i+2]<<8|e[4*i+3],a=r+(t&A);if(a>e.length)return null;n.push({offset:t>>10,data:e.subarray(r,a)}),r=a}return{redundant:n,primary:e.subarray(r)}}function M({redundant:t,primary:n}){let r=t.filter(({data:e})=>e.length<=A);return e([r.flatMap(({offset:e,data:t})=>{let n=e<<10|t.length;return[239,n>>16,n>>8&255,n&255]}),[111],...r.map(({data:e})=>e),n])}let N={kind:`forged`},P={kind:`undecryptable`},F=()=>({decrypted:0,plaintext:0,forged:0,replayed:0,undecryptable:0}),I=(e,t)=>e.participant===t.participant&&e.source===t.source,L=0;var R=class{ring;mid;slot=L++;recovery;counts=F();origin=null;keyFrameRepeatedAt=-1/0;constructor(e,t,n){this.ring=e,this.mid=t,this.recovery=new k(n)}async process(e){if(e.data.length===0)return null;let t={slot:this.slot,rtpTimestamp:e.rtpTimestamp,time:performance.now()},n=await this.decryptFrame(e,t);if(n.kind===`repeat`)return this.classifyRepeat(e,t,n.first),null;let r=e.data;if(n.kind===`decrypted`)this.counts.decrypted++,this.origin=n.origin,r=n.data;else if(this.ring.acceptsPlaintext)this.counts.plaintext++;else return this.counts[n.kind]++,this.recovery.noteDropped(e),null;return this.recovery.checkDecodable(e)?r:null}takeReport(){if(Object.values(this.counts).every(e=>e===0))return null;let e={mid:this.mid,origin:this.origin,...this.counts};return this.counts=F(),this.origin=null,e}classifyRepeat(e,t,n){if(n?.slot===t.slot&&n.rtpTimestamp===t.rtpTimestamp)return;this.recovery.noteDropped(e);let r=n!==void 0&&t.time-n.time<=2e3;r&&e.type===`key`&&(this.keyFrameRepeatedAt=t.time);let i=t.time-this.keyFrameRepeatedAt<=2e3;(!r||n.slot===t.slot&&!i)&&this.counts.replayed++}async decryptFrame({codec:t,data:n},r){if(t===null)return P;if(t===`red`)return this.decryptRED(n,r);let i=T[t],a=P;for(let t of i.extract(n)){let n=await this.decryptUnit(i,t,r);if(n.kind!==`decrypted`)return n;if(a.kind!==`decrypted`)a=n;else if(I(a.origin,n.origin))a={...n,data:e([a.data,n.data])};else return N}return a}async decryptRED(e,t){let n=j(e);if(!n)return P;let r=await this.decryptUnit(T.opus,{ciphertext:n.primary},t);if(r.kind!==`decrypted`)return r;let i=[];for(let{offset:e,data:o}of n.redundant){let n=a(o),s=n&&this.ring.findContext(n.kid);if(!s||!I(s.origin,r.origin)||!s.window.isFresh(n.counter))continue;let c=await this.decryptUnit(T.opus,{ciphertext:o},{...t,rtpTimestamp:t.rtpTimestamp-e>>>0});c.kind===`decrypted`?i.push({offset:e,data:c.data}):c.kind===`forged`&&this.counts.forged++}return{...r,data:M({redundant:i,primary:r.data})}}async decryptUnit(t,{ciphertext:n,prefix:r},i){let o=a(n),s=o&&this.ring.findContext(o.kid);if(!s)return P;let c=await(await s.key).decrypt(o,E(t,r),n);return c?s.window.accept(o.counter,i)?{kind:`decrypted`,origin:s.origin,data:r?e([r,c]):c}:{kind:`repeat`,first:s.window.findArrival(o.counter)}:N}};async function z(){let e=new TextEncoder().encode(`IETF SFrame WG`),t=new TextEncoder().encode(`draft-ietf-sframe-enc`),r=n(`9901234567b7412c2513a1b66dbb48841bbaf17f598751176ad847681a69c6d0b091c07018ce4adb34eb`),i=await s.derive(await o(n(`000102030405060708090a0b0c0d0e0f`)),291),c=a(r);return c!==null&&(await i.encrypt(17767,e,t)).join()===r.join()&&(await i.decrypt(c,e,r))?.join()===t.join()&&await i.decrypt(c,t,r)===null}var B=class{ring;recovery;sentBlocks=[];constructor(e,t){this.ring=e,this.recovery=new k(t)}async process(e,t){if(e.data.length===0)return null;let n=this.ring.sendMode===`plaintext`?e.data:await this.encryptFrame(e,t);return n?this.recovery.checkDecodable(e):this.recovery.noteDropped(e),n}async encryptFrame(e,t){return e.codec===null?null:e.codec===`red`?this.encryptRED(e,t):this.encryptWithLayout(T[e.codec],e.data,t)}async encryptWithLayout(e,t,n){let r=e.split(t);if(!r)return null;let i=await this.ring.encrypt(n,E(e,r.prefix),r.plaintext);return i&&r.wrap(i)}async encryptRED({data:e,rtpTimestamp:t},n){let r=j(e);if(!r?.primary.length)return null;let i=await this.encryptWithLayout(T.opus,r.primary,n);if(!i)return null;let a=r.redundant.flatMap(({offset:e})=>{let n=this.sentBlocks.findLast(n=>n.rtpTimestamp===t-e>>>0);return n?[{offset:e,data:n.data}]:[]});return this.sentBlocks.push({rtpTimestamp:t,data:i})>16&&this.sentBlocks.shift(),M({redundant:a,primary:i})}};let V=self,H=new f,U=/* @__PURE__ */ new Set,W=/* @__PURE__ */ new Map;function G(e){let{mimeType:t,payloadType:n,rtpTimestamp:r}=e.getMetadata();return{data:new Uint8Array(e.data),codec:O(t,n),type:`type`in e?e.type===`key`?`key`:`delta`:`audio`,rtpTimestamp:r??e.timestamp}}async function K({readable:e,writable:t},n){let r=e.getReader(),i=t.getWriter();for(;;){let e=(await r.read().catch(()=>null))?.value;if(!e)return;let t=await n(G(e));t&&(e.data=t.buffer,i.write(e).catch(()=>void 0))}}async function q(e){let{options:t}=e;if(`mid`in t){let n=new R(H,t.mid,()=>void e.sendKeyFrameRequest?.().catch(()=>void 0));U.add(n),await K(e,e=>n.process(e)),U.delete(n);return}let n=new B(H,()=>{let n=()=>V.postMessage({type:`keyFrameNeeded`,sender:t.sender});e.generateKeyFrame?e.generateKeyFrame().catch(n):n()});await K(e,e=>n.process(e,W.get(t.sender)??t.source))}V.onrtctransform=({transformer:e})=>{q(e).catch(e=>V.postMessage({type:`failed`,reason:String(e)}))},V.onmessage=({data:e})=>{switch(e.type){case`addEpoch`:H.addEpoch(e.keys);break;case`setSendMode`:H.sendMode=e.mode;break;case`acceptPlaintext`:H.acceptsPlaintext=e.accept;break;case`setSource`:W.set(e.sender,e.source);break;case`selfTest`:z().catch(()=>!1).then(e=>V.postMessage({type:`selfTested`,passed:e}))}V.postMessage({type:`done`})},setInterval(()=>{V.postMessage({type:`report`,slots:[...U].flatMap(e=>e.takeReport()??[])})},1e3)})();", fi = typeof self < "u" && self.Blob && new Blob(["(self.URL || self.webkitURL).revokeObjectURL(self.location.href);", di], { type: "text/javascript;charset=utf-8" });
+function pi(e) {
 	let t;
 	try {
-		if (t = di && (self.URL || self.webkitURL).createObjectURL(di), !t) throw "";
+		if (t = fi && (self.URL || self.webkitURL).createObjectURL(fi), !t) throw "";
 		let n = new Worker(t, { name: e?.name });
 		return n.addEventListener("error", () => {
 			(self.URL || self.webkitURL).revokeObjectURL(t);
 		}), n;
 	} catch {
-		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(ui), { name: e?.name });
+		return new Worker("data:text/javascript;charset=utf-8," + encodeURIComponent(di), { name: e?.name });
 	}
 }
 // src/e2ee/transform.ts
-var pi = 1e4, mi = { encodedInsertableStreams: !0 };
-function hi(e) {
-	return new _i(e);
+var mi = 1e4, hi = { encodedInsertableStreams: !0 };
+function gi(e) {
+	return new vi(e);
 }
-async function gi() {
+async function _i() {
 	if (typeof RTCRtpScriptTransform != "function") return !1;
 	let e;
 	try {
-		e = new fi();
+		e = new pi();
 	} catch {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), pi), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!1), mi), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
 	return clearTimeout(t), e.terminate(), n;
 }
-var _i = class {
+var vi = class {
 	hooks;
-	worker = new fi();
+	worker = new pi();
 	senders = [];
 	receivers = /* @__PURE__ */ new WeakSet();
 	pending = [];
@@ -3937,13 +3949,13 @@ var _i = class {
 		});
 	}
 	handleEvent(e) {
-		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && vi(this.senders[e.sender]).catch(() => void 0));
+		this.closed || (e.type === "done" ? this.pending.shift()?.() : e.type === "report" ? this.hooks.report(e.slots) : e.type === "failed" ? this.fail(e.reason) : e.type === "keyFrameNeeded" && yi(this.senders[e.sender]).catch(() => void 0));
 	}
 	fail(e) {
 		this.closed || (this.close(), this.hooks.failed(e));
 	}
 };
-async function vi(e) {
+async function yi(e) {
 	let t = e.getParameters();
 	await e.setParameters(t, { encodingOptions: t.encodings.map(() => ({ keyFrame: !0 })) });
 }
@@ -3987,12 +3999,12 @@ function N(e, t) {
 	};
 }
 function P(e, t) {
-	return bi(e, t, (e, t) => t);
+	return xi(e, t, (e, t) => t);
 }
-function yi(e, t) {
+function bi(e, t) {
 	return (n, r) => e(n, r) || t(n, r);
 }
-function bi(e, t, n) {
+function xi(e, t, n) {
 	return (r, i) => {
 		let a = e(r, i);
 		if (a !== void 0) {
@@ -4004,10 +4016,10 @@ function bi(e, t, n) {
 		}
 	};
 }
-function xi(e) {
+function Si(e) {
 	return () => [e, 0];
 }
-function Si() {
+function Ci() {
 	return () => void 0;
 }
 // node_modules/ts-mls/dist/src/codec/tlsEncoder.js
@@ -4032,17 +4044,17 @@ function L(e, t) {
 		return [i, a];
 	};
 }
-function Ci(e) {
+function wi(e) {
 	return (t) => L(e, (e) => e)(t);
 }
-var wi = [0, () => {}], Ti = (e) => [1, (t, n) => {
+var Ti = [0, () => {}], Ei = (e) => [1, (t, n) => {
 	new DataView(n).setUint8(t, e);
-}], Ei = (e, t) => {
+}], Di = (e, t) => {
 	let n = e.at(t);
 	return n === void 0 ? void 0 : [n, 1];
-}, Di = (e) => [2, (t, n) => {
+}, Oi = (e) => [2, (t, n) => {
 	new DataView(n).setUint16(t, e);
-}], Oi = (e, t) => {
+}], ki = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint16(t), 2];
@@ -4051,16 +4063,16 @@ var wi = [0, () => {}], Ti = (e) => [1, (t, n) => {
 	}
 }, R = (e) => [4, (t, n) => {
 	new DataView(n).setUint32(t, e);
-}], ki = (e, t) => {
+}], Ai = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getUint32(t), 4];
 	} catch {
 		return;
 	}
-}, Ai = (e) => [8, (t, n) => {
+}, ji = (e) => [8, (t, n) => {
 	new DataView(n).setBigUint64(t, e);
-}], ji = (e, t) => {
+}], Mi = (e, t) => {
 	let n = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	try {
 		return [n.getBigUint64(t), 8];
@@ -4068,12 +4080,12 @@ var wi = [0, () => {}], Ti = (e) => [1, (t, n) => {
 		return;
 	}
 }, z = (e) => {
-	let [t, n] = Mi(e.length);
+	let [t, n] = Ni(e.length);
 	return [t + e.length, (r, i) => {
 		n(r, i), new Uint8Array(i).set(e, r + t);
 	}];
 };
-function Mi(e) {
+function Ni(e) {
 	if (e < 64) return [1, (t, n) => {
 		new DataView(n).setUint8(t, e & 63);
 	}];
@@ -4087,7 +4099,7 @@ function Mi(e) {
 	}];
 	throw new qn("Length too large to encode (max is 2^30 - 1)");
 }
-function Ni(e, t = 0) {
+function Pi(e, t = 0) {
 	if (t >= e.length) throw new qn("Offset beyond buffer");
 	let n = e[t], r = n >> 6;
 	if (r === 0) return {
@@ -4112,7 +4124,7 @@ function Ni(e, t = 0) {
 }
 var B = (e, t) => {
 	if (t >= e.length) throw new qn("Offset beyond buffer");
-	let { length: n, lengthFieldSize: r } = Ni(e, t), i = r + n;
+	let { length: n, lengthFieldSize: r } = Pi(e, t), i = r + n;
 	if (t + i > e.length) throw new qn("Data length exceeds buffer");
 	return [e.subarray(t + r, t + i), i];
 };
@@ -4125,7 +4137,7 @@ function V(e) {
 				s(e, t), o(e + c, t);
 			}, n += a;
 		}
-		let [i, a] = Mi(n);
+		let [i, a] = Ni(n);
 		return [i + n, (e, t) => {
 			a(e, t), r(e + i, t);
 		}];
@@ -4145,42 +4157,42 @@ function H(e) {
 		return [s, a];
 	};
 }
-function Pi(e) {
+function Fi(e) {
 	return L([V(L([I(z, zn), e], ([e, t]) => [e, t]))], (e) => [Object.entries(e)]);
 }
-function Fi(e) {
+function Ii(e) {
 	return j(H(M([j(B, Rn), e], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ii(e, t) {
+function Li(e, t) {
 	return I(V(L([e, t], ([e, t]) => [e, t])), (e) => Object.entries(e).map(([e, t]) => [Number(e), t]));
 }
-function Li(e, t) {
+function Ri(e, t) {
 	return j(H(M([e, t], (e, t) => [e, t])), (e) => {
 		let t = {};
 		for (let [n, r] of e) t[n] = r;
 		return t;
 	});
 }
-function Ri(e) {
-	return I(V(L([Ai, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
-}
 function zi(e) {
-	return j(H(M([ji, e], (e, t) => [e, t])), (e) => new Map(e));
+	return I(V(L([ji, e], ([e, t]) => [e, t])), (e) => Array.from(e.entries()));
+}
+function Bi(e) {
+	return j(H(M([Mi, e], (e, t) => [e, t])), (e) => new Map(e));
 }
 // node_modules/ts-mls/dist/src/crypto/hash.js
-function Bi(e, t, n) {
-	return n.digest(Vi(e, t));
+function Vi(e, t, n) {
+	return n.digest(Hi(e, t));
 }
-function Vi(e, t) {
+function Hi(e, t) {
 	let n = new TextEncoder().encode(e);
-	return F(Ci([z, z]))([n, t]);
+	return F(wi([z, z]))([n, t]);
 }
 // node_modules/ts-mls/dist/src/codec/optional.js
-function Hi(e) {
+function Ui(e) {
 	return (t) => {
 		if (t) {
 			let [n, r] = e(t);
@@ -4193,9 +4205,9 @@ function Hi(e) {
 		}];
 	};
 }
-function Ui(e) {
+function Wi(e) {
 	return (t, n) => {
-		if (Ei(t, n)?.[0] == 1) {
+		if (Di(t, n)?.[0] == 1) {
 			let r = e(t, n + 1);
 			return r === void 0 ? void 0 : [r[0], r[1] + 1];
 		}
@@ -4203,29 +4215,29 @@ function Ui(e) {
 	};
 }
 // node_modules/ts-mls/dist/src/util/enumHelpers.js
-function Wi(e) {
-	return (t) => Object.values(e).includes(t) ? Gi(e)[t] : void 0;
-}
 function Gi(e) {
+	return (t) => Object.values(e).includes(t) ? Ki(e)[t] : void 0;
+}
+function Ki(e) {
 	return Object.entries(e).reduce((e, [t, n]) => ({
 		...e,
 		[n]: t
 	}), {});
 }
-function Ki(e) {
+function qi(e) {
 	return (t) => {
-		let n = Wi(e)(t);
+		let n = Gi(e)(t);
 		return n === void 0 ? t.toString() : n;
 	};
 }
-function qi(e) {
+function Ji(e) {
 	return (t) => {
 		let n = e[t];
 		return n === void 0 ? Number(t) : n;
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/ciphersuite.js
-var Ji = {
+var Yi = {
 	MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519: 1,
 	MLS_128_DHKEMP256_AES128GCM_SHA256_P256: 2,
 	MLS_128_DHKEMX25519_CHACHA20POLY1305_SHA256_Ed25519: 3,
@@ -4245,13 +4257,13 @@ var Ji = {
 	MLS_256_MLKEM1024_CHACHA20POLY1305_SHA512_MLDSA87: 86,
 	MLS_256_XWING_AES256GCM_SHA512_MLDSA87: 87,
 	MLS_256_XWING_CHACHA20POLY1305_SHA512_MLDSA87: 88
-}, Yi = I(Di, qi(Ji)), Xi = N(Oi, Ki(Ji)), Zi = {
+}, Xi = I(Oi, Ji(Yi)), Zi = N(ki, qi(Yi)), Qi = {
 	application_id: 1,
 	ratchet_tree: 2,
 	required_capabilities: 3,
 	external_pub: 4,
 	external_senders: 5
-}, Qi = I(Di, (e) => Zi[e]), $i = N(Oi, Wi(Zi));
+}, $i = I(Oi, (e) => Qi[e]), ea = N(ki, Gi(Qi));
 // node_modules/ts-mls/dist/src/util/constantTimeCompare.js
 function U(e, t) {
 	if (e.length !== t.length) return !1;
@@ -4260,155 +4272,147 @@ function U(e, t) {
 	return n === 0;
 }
 // node_modules/ts-mls/dist/src/extension.js
-var ea = (e) => typeof e == "number" ? Di(e) : Qi(e), ta = yi($i, Oi), na = L([ea, z], (e) => [e.extensionType, e.extensionData]), ra = M([ta, B], (e, t) => ({
+var ta = (e) => typeof e == "number" ? Oi(e) : $i(e), na = bi(ea, ki), ra = L([ta, z], (e) => [e.extensionType, e.extensionData]), ia = M([na, B], (e, t) => ({
 	extensionType: e,
 	extensionData: t
 }));
-function ia(e, t) {
+function aa(e, t) {
 	return e.extensionType === t.extensionType && U(e.extensionData, t.extensionData);
 }
-function aa(e, t) {
-	return e.length === t.length && e.every((e, n) => ia(e, t[n]));
-}
 function oa(e, t) {
-	return e.filter((e) => !sa(e.extensionType)).every((e) => t.extensions.includes(ca(e.extensionType)));
+	return e.length === t.length && e.every((e, n) => aa(e, t[n]));
 }
-function sa(e) {
-	return typeof e != "number";
+function sa(e, t) {
+	return e.filter((e) => !ca(e.extensionType)).every((e) => t.extensions.includes(la(e.extensionType)));
 }
 function ca(e) {
-	return typeof e == "number" ? e : Zi[e];
+	return typeof e != "number";
+}
+function la(e) {
+	return typeof e == "number" ? e : Qi[e];
 }
 // node_modules/ts-mls/dist/src/crypto/signature.js
-async function la(e, t, n, r) {
-	return r.sign(e, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+async function ua(e, t, n, r) {
+	return r.sign(e, F(wi([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
-async function ua(e, t, n, r, i) {
-	return i.verify(e, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
+async function da(e, t, n, r, i) {
+	return i.verify(e, F(wi([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), r);
 }
 // node_modules/ts-mls/dist/src/protocolVersion.js
-var da = { mls10: 1 }, fa = I(Di, (e) => da[e]), pa = N(Oi, Wi(da)), ma = {
+var fa = { mls10: 1 }, pa = I(Oi, (e) => fa[e]), ma = N(ki, Gi(fa)), ha = {
 	basic: 1,
 	x509: 2
-}, ha = I(Di, qi(ma)), ga = N(Oi, Ki(ma)), _a = L([
-	V(fa),
-	V(Yi),
-	V(Di),
-	V(Di),
-	V(ha)
+}, ga = I(Oi, Ji(ha)), _a = N(ki, qi(ha)), va = L([
+	V(pa),
+	V(Xi),
+	V(Oi),
+	V(Oi),
+	V(ga)
 ], (e) => [
 	e.versions,
 	e.ciphersuites,
 	e.extensions,
 	e.proposals,
 	e.credentials
-]), va = M([
-	H(pa),
-	H(Xi),
-	H(Oi),
-	H(Oi),
-	H(ga)
+]), ya = M([
+	H(ma),
+	H(Zi),
+	H(ki),
+	H(ki),
+	H(_a)
 ], (e, t, n, r, i) => ({
 	versions: e,
 	ciphersuites: t,
 	extensions: n,
 	proposals: r,
 	credentials: i
-})), ya = L([ha, z], (e) => [e.credentialType, e.identity]), ba = L([ha, V(z)], (e) => [e.credentialType, e.certificates]), xa = L([ha, z], (e) => [e.credentialType, e.data]), Sa = (e) => {
+})), ba = L([ga, z], (e) => [e.credentialType, e.identity]), xa = L([ga, V(z)], (e) => [e.credentialType, e.certificates]), Sa = L([ga, z], (e) => [e.credentialType, e.data]), Ca = (e) => {
 	switch (e.credentialType) {
-		case "basic": return ya(e);
-		case "x509": return ba(e);
-		default: return xa(e);
+		case "basic": return ba(e);
+		case "x509": return xa(e);
+		default: return Sa(e);
 	}
-}, Ca = j(B, (e) => ({
+}, wa = j(B, (e) => ({
 	credentialType: "basic",
 	identity: e
-})), wa = j(H(B), (e) => ({
+})), Ta = j(H(B), (e) => ({
 	credentialType: "x509",
 	certificates: e
-})), Ta = P(ga, (e) => {
+})), Ea = P(_a, (e) => {
 	switch (e) {
-		case "basic": return Ca;
-		case "x509": return wa;
+		case "basic": return wa;
+		case "x509": return Ta;
 	}
-}), Ea = {
+}), Da = {
 	key_package: 1,
 	update: 2,
 	commit: 3
-}, Da = I(Ti, (e) => Ea[e]), Oa = N(Ei, Wi(Ea)), ka = L([Ai, Ai], (e) => [e.notBefore, e.notAfter]), Aa = M([ji, ji], (e, t) => ({
+}, Oa = I(Ei, (e) => Da[e]), ka = N(Di, Gi(Da)), Aa = L([ji, ji], (e) => [e.notBefore, e.notAfter]), ja = M([Mi, Mi], (e, t) => ({
 	notBefore: e,
 	notAfter: t
-})), ja = {
+})), Ma = {
 	notBefore: 0n,
 	notAfter: 9223372036854775807n
-}, Ma = L([
+}, Na = L([
 	z,
 	z,
-	Sa,
-	_a
+	Ca,
+	va
 ], (e) => [
 	e.hpkePublicKey,
 	e.signaturePublicKey,
 	e.credential,
 	e.capabilities
-]), Na = M([
+]), Pa = M([
 	B,
 	B,
-	Ta,
-	va
+	Ea,
+	ya
 ], (e, t, n, r) => ({
 	hpkePublicKey: e,
 	signaturePublicKey: t,
 	credential: n,
 	capabilities: r
-})), Pa = L([
-	Da,
-	ka,
-	V(na)
+})), Fa = L([
+	Oa,
+	Aa,
+	V(ra)
 ], (e) => [
 	"key_package",
 	e.lifetime,
 	e.extensions
-]), Fa = L([Da, V(na)], (e) => [e.leafNodeSource, e.extensions]), Ia = L([
-	Da,
+]), Ia = L([Oa, V(ra)], (e) => [e.leafNodeSource, e.extensions]), La = L([
+	Oa,
 	z,
-	V(na)
+	V(ra)
 ], (e) => [
 	e.leafNodeSource,
 	e.parentHash,
 	e.extensions
-]), La = (e) => {
+]), Ra = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Pa(e);
-		case "update": return Fa(e);
-		case "commit": return Ia(e);
+		case "key_package": return Fa(e);
+		case "update": return Ia(e);
+		case "commit": return La(e);
 	}
-}, Ra = M([Aa, H(ra)], (e, t) => ({
+}, za = M([ja, H(ia)], (e, t) => ({
 	leafNodeSource: "key_package",
 	lifetime: e,
 	extensions: t
-})), za = j(H(ra), (e) => ({
+})), Ba = j(H(ia), (e) => ({
 	leafNodeSource: "update",
 	extensions: e
-})), Ba = M([B, H(ra)], (e, t) => ({
+})), Va = M([B, H(ia)], (e, t) => ({
 	leafNodeSource: "commit",
 	parentHash: e,
 	extensions: t
-})), Va = P(Oa, (e) => {
+})), Ha = P(ka, (e) => {
 	switch (e) {
-		case "key_package": return Ra;
-		case "update": return za;
-		case "commit": return Ba;
+		case "key_package": return za;
+		case "update": return Ba;
+		case "commit": return Va;
 	}
-}), Ha = L([
-	Fa,
-	z,
-	R
-], (e) => [
-	e,
-	e.groupId,
-	e.leafIndex
-]), Ua = L([
+}), Ua = L([
 	Ia,
 	z,
 	R
@@ -4416,54 +4420,62 @@ var da = { mls10: 1 }, fa = I(Di, (e) => da[e]), pa = N(Oi, Wi(da)), ma = {
 	e,
 	e.groupId,
 	e.leafIndex
-]), Wa = (e) => {
+]), Wa = L([
+	La,
+	z,
+	R
+], (e) => [
+	e,
+	e.groupId,
+	e.leafIndex
+]), Ga = (e) => {
 	switch (e.leafNodeSource) {
-		case "key_package": return Pa(e);
-		case "update": return Ha(e);
-		case "commit": return Ua(e);
+		case "key_package": return Fa(e);
+		case "update": return Ua(e);
+		case "commit": return Wa(e);
 	}
-}, Ga = M([
-	za,
+}, Ka = M([
+	Ba,
 	B,
-	ki
+	Ai
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
-})), Ka = M([
-	Ba,
+})), qa = M([
+	Va,
 	B,
-	ki
+	Ai
 ], (e, t, n) => ({
 	...e,
 	groupId: t,
 	leafIndex: n
 }));
-P(Oa, (e) => {
+P(ka, (e) => {
 	switch (e) {
-		case "key_package": return Ra;
-		case "update": return Ga;
-		case "commit": return Ka;
+		case "key_package": return za;
+		case "update": return Ka;
+		case "commit": return qa;
 	}
 });
-var qa = L([Ma, Wa], (e) => [e, e]), Ja = L([
-	Ma,
-	La,
+var Ja = L([Na, Ga], (e) => [e, e]), Ya = L([
+	Na,
+	Ra,
 	z
 ], (e) => [
 	e,
 	e,
 	e.signature
-]), Ya = M([
-	Na,
-	Va,
+]), Xa = M([
+	Pa,
+	Ha,
 	B
 ], (e, t, n) => ({
 	...e,
 	...t,
 	signature: n
-})), Xa = N(Ya, (e) => e.leafNodeSource === "key_package" ? e : void 0), Za = N(Ya, (e) => e.leafNodeSource === "commit" ? e : void 0), Qa = N(Ya, (e) => e.leafNodeSource === "update" ? e : void 0);
-function $a(e, t, n) {
+})), Za = N(Xa, (e) => e.leafNodeSource === "key_package" ? e : void 0), Qa = N(Xa, (e) => e.leafNodeSource === "commit" ? e : void 0), $a = N(Xa, (e) => e.leafNodeSource === "update" ? e : void 0);
+function eo(e, t, n) {
 	switch (e.leafNodeSource) {
 		case "key_package": return {
 			...e,
@@ -4483,66 +4495,66 @@ function $a(e, t, n) {
 		};
 	}
 }
-async function eo(e, t, n) {
-	return {
-		...e,
-		signature: await la(t, "LeafNodeTBS", F(qa)(e), n)
-	};
-}
 async function to(e, t, n) {
 	return {
 		...e,
-		signature: await la(t, "LeafNodeTBS", F(qa)(e), n)
+		signature: await ua(t, "LeafNodeTBS", F(Ja)(e), n)
 	};
 }
-function no(e, t, n, r) {
-	return ua(e.signaturePublicKey, "LeafNodeTBS", F(qa)($a(e, t, n)), e.signature, r);
+async function no(e, t, n) {
+	return {
+		...e,
+		signature: await ua(t, "LeafNodeTBS", F(Ja)(e), n)
+	};
 }
-function ro(e, t) {
-	return ua(e.signaturePublicKey, "LeafNodeTBS", F(qa)(e), e.signature, t);
+function ro(e, t, n, r) {
+	return da(e.signaturePublicKey, "LeafNodeTBS", F(Ja)(eo(e, t, n)), e.signature, r);
+}
+function io(e, t) {
+	return da(e.signaturePublicKey, "LeafNodeTBS", F(Ja)(e), e.signature, t);
 }
 // node_modules/ts-mls/dist/src/keyPackage.js
-var io = L([
-	fa,
-	Yi,
+var ao = L([
+	pa,
+	Xi,
 	z,
-	Ja,
-	V(na)
+	Ya,
+	V(ra)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
 	e.initKey,
 	e.leafNode,
 	e.extensions
-]), ao = M([
-	pa,
-	Xi,
+]), oo = M([
+	ma,
+	Zi,
 	B,
-	Xa,
-	H(ra)
+	Za,
+	H(ia)
 ], (e, t, n, r, i) => ({
 	version: e,
 	cipherSuite: t,
 	initKey: n,
 	leafNode: r,
 	extensions: i
-})), oo = L([io, z], (e) => [e, e.signature]), so = M([ao, B], (e, t) => ({
+})), so = L([ao, z], (e) => [e, e.signature]), co = M([oo, B], (e, t) => ({
 	...e,
 	signature: t
 }));
-async function co(e, t, n) {
+async function lo(e, t, n) {
 	return {
 		...e,
-		signature: await la(t, "KeyPackageTBS", F(io)(e), n)
+		signature: await ua(t, "KeyPackageTBS", F(ao)(e), n)
 	};
 }
-async function lo(e, t) {
-	return ua(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(io)(e), e.signature, t);
+async function uo(e, t) {
+	return da(e.leafNode.signaturePublicKey, "KeyPackageTBS", F(ao)(e), e.signature, t);
 }
-function uo(e, t) {
-	return Bi("MLS 1.0 KeyPackage Reference", F(oo)(e), t);
+function fo(e, t) {
+	return Vi("MLS 1.0 KeyPackage Reference", F(so)(e), t);
 }
-async function fo(e, t, n, r, i, a, o) {
+async function po(e, t, n, r, i, a, o) {
 	let s = await a.hpke.generateKeyPair(), c = await a.hpke.generateKeyPair(), l = {
 		initPrivateKey: await a.hpke.exportPrivateKey(s.privateKey),
 		hpkePrivateKey: await a.hpke.exportPrivateKey(c.privateKey),
@@ -4557,20 +4569,20 @@ async function fo(e, t, n, r, i, a, o) {
 		lifetime: n
 	};
 	return {
-		publicPackage: await co({
+		publicPackage: await lo({
 			version: "mls10",
 			cipherSuite: a.name,
 			initKey: await a.hpke.exportPublicKey(s.publicKey),
-			leafNode: await to(u, i.signKey, a.signature),
+			leafNode: await no(u, i.signKey, a.signature),
 			extensions: r
 		}, i.signKey, a.signature),
 		privatePackage: l
 	};
 }
 // node_modules/ts-mls/dist/src/crypto/kdf.js
-function po(e, t, n, r, i) {
-	return i.expand(e, F(Ci([
-		Di,
+function mo(e, t, n, r, i) {
+	return i.expand(e, F(wi([
+		Oi,
 		z,
 		z
 	]))([
@@ -4580,75 +4592,75 @@ function po(e, t, n, r, i) {
 	]), r);
 }
 async function W(e, t, n) {
-	return po(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
+	return mo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n);
 }
-async function mo(e, t, n, r, i) {
-	return po(e, t, F(R)(n), r, i);
+async function ho(e, t, n, r, i) {
+	return mo(e, t, F(R)(n), r, i);
 }
 // node_modules/ts-mls/dist/src/presharedkey.js
-var ho = {
+var go = {
 	external: 1,
 	resumption: 2
-}, go = I(Ti, (e) => ho[e]), _o = N(Ei, Wi(ho)), vo = {
+}, _o = I(Ei, (e) => go[e]), vo = N(Di, Gi(go)), yo = {
 	application: 1,
 	reinit: 2,
 	branch: 3
-}, yo = I(Ti, (e) => vo[e]), bo = N(Ei, Wi(vo)), xo = L([go, z], (e) => [e.psktype, e.pskId]), So = L([
-	go,
-	yo,
+}, bo = I(Ei, (e) => yo[e]), xo = N(Di, Gi(yo)), So = L([_o, z], (e) => [e.psktype, e.pskId]), Co = L([
+	_o,
+	bo,
 	z,
-	Ai
+	ji
 ], (e) => [
 	e.psktype,
 	e.usage,
 	e.pskGroupId,
 	e.pskEpoch
-]), Co = M([
-	bo,
+]), wo = M([
+	xo,
 	B,
-	ji
+	Mi
 ], (e, t, n) => ({
 	usage: e,
 	pskGroupId: t,
 	pskEpoch: n
-})), wo = (e) => {
+})), To = (e) => {
 	switch (e.psktype) {
-		case "external": return xo(e);
-		case "resumption": return So(e);
+		case "external": return So(e);
+		case "resumption": return Co(e);
 	}
-}, To = P(_o, (e) => {
+}, Eo = P(vo, (e) => {
 	switch (e) {
 		case "external": return j(B, (t) => ({
 			psktype: e,
 			pskId: t
 		}));
-		case "resumption": return j(Co, (t) => ({
+		case "resumption": return j(wo, (t) => ({
 			psktype: e,
 			...t
 		}));
 	}
-}), Eo = L([wo, z], (e) => [e, e.pskNonce]), Do = M([To, B], (e, t) => ({
+}), Do = L([To, z], (e) => [e, e.pskNonce]), Oo = M([Eo, B], (e, t) => ({
 	...e,
 	pskNonce: t
-})), Oo = L([
-	Eo,
-	Di,
-	Di
+})), ko = L([
+	Do,
+	Oi,
+	Oi
 ], (e) => [
 	e.id,
 	e.index,
 	e.count
 ]);
-async function ko(e, t, n, r, i, a) {
+async function Ao(e, t, n, r, i, a) {
 	let o = new Uint8Array(a.kdf.size);
-	return a.kdf.extract(await po(await a.kdf.extract(o, n), "derived psk", F(Oo)({
+	return a.kdf.extract(await mo(await a.kdf.extract(o, n), "derived psk", F(ko)({
 		id: t,
 		index: r,
 		count: i
 	}), a.kdf.size, a.kdf), e);
 }
 // node_modules/ts-mls/dist/src/defaultProposalType.js
-var Ao = {
+var jo = {
 	add: 1,
 	update: 2,
 	remove: 3,
@@ -4656,86 +4668,86 @@ var Ao = {
 	reinit: 5,
 	external_init: 6,
 	group_context_extensions: 7
-}, jo = I(Di, (e) => Ao[e]), Mo = N(Oi, Wi(Ao)), No = I(oo, (e) => e.keyPackage), Po = j(so, (e) => ({ keyPackage: e })), Fo = I(Ja, (e) => e.leafNode), Io = j(Qa, (e) => ({ leafNode: e })), Lo = I(R, (e) => e.removed), Ro = j(ki, (e) => ({ removed: e })), zo = I(Eo, (e) => e.preSharedKeyId), Bo = j(Do, (e) => ({ preSharedKeyId: e })), Vo = L([
+}, Mo = I(Oi, (e) => jo[e]), No = N(ki, Gi(jo)), Po = I(so, (e) => e.keyPackage), Fo = j(co, (e) => ({ keyPackage: e })), Io = I(Ya, (e) => e.leafNode), Lo = j($a, (e) => ({ leafNode: e })), Ro = I(R, (e) => e.removed), zo = j(Ai, (e) => ({ removed: e })), Bo = I(Do, (e) => e.preSharedKeyId), Vo = j(Oo, (e) => ({ preSharedKeyId: e })), Ho = L([
 	z,
-	fa,
-	Yi,
-	V(na)
+	pa,
+	Xi,
+	V(ra)
 ], (e) => [
 	e.groupId,
 	e.version,
 	e.cipherSuite,
 	e.extensions
-]), Ho = M([
+]), Uo = M([
 	B,
-	pa,
-	Xi,
-	H(ra)
+	ma,
+	Zi,
+	H(ia)
 ], (e, t, n, r) => ({
 	groupId: e,
 	version: t,
 	cipherSuite: n,
 	extensions: r
-})), Uo = I(z, (e) => e.kemOutput), Wo = j(B, (e) => ({ kemOutput: e })), Go = I(V(na), (e) => e.extensions), Ko = j(H(ra), (e) => ({ extensions: e })), qo = L([jo, No], (e) => [e.proposalType, e.add]), Jo = L([jo, Fo], (e) => [e.proposalType, e.update]), Yo = L([jo, Lo], (e) => [e.proposalType, e.remove]), Xo = L([jo, zo], (e) => [e.proposalType, e.psk]), Zo = L([jo, Vo], (e) => [e.proposalType, e.reinit]), Qo = L([jo, Uo], (e) => [e.proposalType, e.externalInit]), $o = L([jo, Go], (e) => [e.proposalType, e.groupContextExtensions]), es = L([Di, z], (e) => [e.proposalType, e.proposalData]), ts = (e) => {
+})), Wo = I(z, (e) => e.kemOutput), Go = j(B, (e) => ({ kemOutput: e })), Ko = I(V(ra), (e) => e.extensions), qo = j(H(ia), (e) => ({ extensions: e })), Jo = L([Mo, Po], (e) => [e.proposalType, e.add]), Yo = L([Mo, Io], (e) => [e.proposalType, e.update]), Xo = L([Mo, Ro], (e) => [e.proposalType, e.remove]), Zo = L([Mo, Bo], (e) => [e.proposalType, e.psk]), Qo = L([Mo, Ho], (e) => [e.proposalType, e.reinit]), $o = L([Mo, Wo], (e) => [e.proposalType, e.externalInit]), es = L([Mo, Ko], (e) => [e.proposalType, e.groupContextExtensions]), ts = L([Oi, z], (e) => [e.proposalType, e.proposalData]), ns = (e) => {
 	switch (e.proposalType) {
-		case "add": return qo(e);
-		case "update": return Jo(e);
-		case "remove": return Yo(e);
-		case "psk": return Xo(e);
-		case "reinit": return Zo(e);
-		case "external_init": return Qo(e);
-		case "group_context_extensions": return $o(e);
-		default: return es(e);
+		case "add": return Jo(e);
+		case "update": return Yo(e);
+		case "remove": return Xo(e);
+		case "psk": return Zo(e);
+		case "reinit": return Qo(e);
+		case "external_init": return $o(e);
+		case "group_context_extensions": return es(e);
+		default: return ts(e);
 	}
-}, ns = j(Po, (e) => ({
+}, rs = j(Fo, (e) => ({
 	proposalType: "add",
 	add: e
-})), rs = j(Io, (e) => ({
+})), is = j(Lo, (e) => ({
 	proposalType: "update",
 	update: e
-})), is = j(Ro, (e) => ({
+})), as = j(zo, (e) => ({
 	proposalType: "remove",
 	remove: e
-})), as = j(Bo, (e) => ({
+})), os = j(Vo, (e) => ({
 	proposalType: "psk",
 	psk: e
-})), os = j(Ho, (e) => ({
+})), ss = j(Uo, (e) => ({
 	proposalType: "reinit",
 	reinit: e
-})), ss = j(Wo, (e) => ({
+})), cs = j(Go, (e) => ({
 	proposalType: "external_init",
 	externalInit: e
-})), cs = j(Ko, (e) => ({
+})), ls = j(qo, (e) => ({
 	proposalType: "group_context_extensions",
 	groupContextExtensions: e
 }));
-function ls(e) {
+function us(e) {
 	return j(B, (t) => ({
 		proposalType: e,
 		proposalData: t
 	}));
 }
-var us = yi(P(Mo, (e) => {
+var ds = bi(P(No, (e) => {
 	switch (e) {
-		case "add": return ns;
-		case "update": return rs;
-		case "remove": return is;
-		case "psk": return as;
-		case "reinit": return os;
-		case "external_init": return ss;
-		case "group_context_extensions": return cs;
+		case "add": return rs;
+		case "update": return is;
+		case "remove": return as;
+		case "psk": return os;
+		case "reinit": return ss;
+		case "external_init": return cs;
+		case "group_context_extensions": return ls;
 	}
-}), P(Oi, (e) => ls(e))), ds = {
+}), P(ki, (e) => us(e))), fs = {
 	proposal: 1,
 	reference: 2
-}, fs = I(Ti, (e) => ds[e]), ps = N(Ei, Wi(ds)), ms = L([fs, ts], (e) => [e.proposalOrRefType, e.proposal]), hs = L([fs, z], (e) => [e.proposalOrRefType, e.reference]), gs = (e) => {
+}, ps = I(Ei, (e) => fs[e]), ms = N(Di, Gi(fs)), hs = L([ps, ns], (e) => [e.proposalOrRefType, e.proposal]), gs = L([ps, z], (e) => [e.proposalOrRefType, e.reference]), _s = (e) => {
 	switch (e.proposalOrRefType) {
-		case "proposal": return ms(e);
-		case "reference": return hs(e);
+		case "proposal": return hs(e);
+		case "reference": return gs(e);
 	}
-}, _s = P(ps, (e) => {
+}, vs = P(ms, (e) => {
 	switch (e) {
-		case "proposal": return j(us, (t) => ({
+		case "proposal": return j(ds, (t) => ({
 			proposalOrRefType: e,
 			proposal: t
 		}));
@@ -4746,21 +4758,21 @@ var us = yi(P(Mo, (e) => {
 	}
 });
 // node_modules/ts-mls/dist/src/crypto/hpke.js
-function vs(e, t, n, r, i) {
-	return i.seal(e, r, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
+function ys(e, t, n, r, i) {
+	return i.seal(e, r, F(wi([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]), /* @__PURE__ */ new Uint8Array());
 }
-function ys(e, t, n, r, i, a) {
-	return a.open(e, r, i, F(Ci([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
+function bs(e, t, n, r, i, a) {
+	return a.open(e, r, i, F(wi([z, z]))([new TextEncoder().encode(`MLS 1.0 ${t}`), n]));
 }
 // node_modules/ts-mls/dist/src/groupContext.js
-var bs = L([
-	fa,
-	Yi,
+var xs = L([
+	pa,
+	Xi,
 	z,
-	Ai,
+	ji,
 	z,
 	z,
-	V(na)
+	V(ra)
 ], (e) => [
 	e.version,
 	e.cipherSuite,
@@ -4769,14 +4781,14 @@ var bs = L([
 	e.treeHash,
 	e.confirmedTranscriptHash,
 	e.extensions
-]), xs = M([
-	pa,
-	Xi,
+]), Ss = M([
+	ma,
+	Zi,
 	B,
-	ji,
+	Mi,
 	B,
 	B,
-	H(ra)
+	H(ia)
 ], (e, t, n, r, i, a, o) => ({
 	version: e,
 	cipherSuite: t,
@@ -4786,18 +4798,18 @@ var bs = L([
 	confirmedTranscriptHash: a,
 	extensions: o
 }));
-async function Ss(e, t, n, r) {
-	let i = r === void 0 ? new Uint8Array(n.size) : r;
-	return po(await n.extract(t, i), "epoch", F(bs)(e), n.size, n);
-}
 async function Cs(e, t, n, r) {
-	return po(await r.extract(t, n), "joiner", F(bs)(e), r.size, r);
+	let i = r === void 0 ? new Uint8Array(n.size) : r;
+	return mo(await n.extract(t, i), "epoch", F(xs)(e), n.size, n);
+}
+async function ws(e, t, n, r) {
+	return mo(await r.extract(t, n), "joiner", F(xs)(e), r.size, r);
 }
 // node_modules/ts-mls/dist/src/nodeType.js
-var ws = {
+var Ts = {
 	leaf: 1,
 	parent: 2
-}, Ts = I(Ti, (e) => ws[e]), Es = N(Ei, Wi(ws)), Ds = L([
+}, Es = I(Ei, (e) => Ts[e]), Ds = N(Di, Gi(Ts)), Os = L([
 	z,
 	z,
 	V(R)
@@ -4805,10 +4817,10 @@ var ws = {
 	e.hpkePublicKey,
 	e.parentHash,
 	e.unmergedLeaves
-]), Os = M([
+]), ks = M([
 	B,
 	B,
-	H(ki)
+	H(Ai)
 ], (e, t, n) => ({
 	hpkePublicKey: e,
 	parentHash: t,
@@ -4821,123 +4833,123 @@ function G(e) {
 function K(e) {
 	return e;
 }
-function ks(e) {
+function As(e) {
 	if (e === 0) return 0;
 	let t = 0;
 	for (; e >> t > 0;) t++;
 	return t - 1;
 }
-function As(e) {
+function js(e) {
 	if (!(e & 1)) return 0;
 	let t = 0;
 	for (; (e >> t & 1) == 1;) t++;
 	return t;
 }
-function js(e) {
+function Ms(e) {
 	return e % 2 == 0;
 }
 function q(e) {
 	return G(e * 2);
 }
-function Ms(e) {
+function Ns(e) {
 	return K(e / 2);
 }
 function J(e) {
 	return e == 0 ? 0 : (e - 1) / 2 + 1;
 }
-function Ns(e) {
+function Ps(e) {
 	return e === 0 ? 0 : 2 * (e - 1) + 1;
 }
-function Ps(e) {
-	return G((1 << ks(e)) - 1);
-}
 function Fs(e) {
-	return Ps(Ns(e));
+	return G((1 << As(e)) - 1);
 }
 function Is(e) {
-	let t = As(e);
+	return Fs(Ps(e));
+}
+function Ls(e) {
+	let t = js(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return G(e ^ 1 << t - 1);
 }
-function Ls(e) {
-	let t = As(e);
+function Rs(e) {
+	let t = js(e);
 	if (t === 0) throw new k("leaf node has no children");
 	return G(e ^ 3 << t - 1);
 }
-function Rs(e, t) {
-	if (e === Fs(t)) throw new k("root node has no parent");
-	let n = As(e), r = e >> n + 1 & 1;
+function zs(e, t) {
+	if (e === Is(t)) throw new k("root node has no parent");
+	let n = js(e), r = e >> n + 1 & 1;
 	return G((e | 1 << n) ^ r << n + 1);
 }
-function zs(e, t) {
-	let n = Rs(e, t);
-	return e < n ? Ls(n) : Is(n);
-}
 function Bs(e, t) {
-	let n = Fs(t);
-	if (e === n) return [];
-	let r = [];
-	for (; e !== n;) e = Rs(e, t), r.push(e);
-	return r;
+	let n = zs(e, t);
+	return e < n ? Rs(n) : Ls(n);
 }
 function Vs(e, t) {
-	if (e === Fs(t)) return [];
-	let n = Bs(e, t);
-	return n.unshift(e), n.pop(), n.map((e) => zs(e, t));
+	let n = Is(t);
+	if (e === n) return [];
+	let r = [];
+	for (; e !== n;) e = zs(e, t), r.push(e);
+	return r;
 }
-function Hs(e, t, n) {
-	return Bs(e, J(n)).includes(t);
+function Hs(e, t) {
+	if (e === Is(t)) return [];
+	let n = Vs(e, t);
+	return n.unshift(e), n.pop(), n.map((e) => Bs(e, t));
+}
+function Us(e, t, n) {
+	return Vs(e, J(n)).includes(t);
 }
 // node_modules/ts-mls/dist/src/ratchetTree.js
-var Us = (e) => {
+var Ws = (e) => {
 	switch (e.nodeType) {
-		case "parent": return L([Ts, Ds], (e) => [e.nodeType, e.parent])(e);
-		case "leaf": return L([Ts, Ja], (e) => [e.nodeType, e.leaf])(e);
+		case "parent": return L([Es, Os], (e) => [e.nodeType, e.parent])(e);
+		case "leaf": return L([Es, Ya], (e) => [e.nodeType, e.leaf])(e);
 	}
-}, Ws = P(Es, (e) => {
+}, Gs = P(Ds, (e) => {
 	switch (e) {
-		case "parent": return j(Os, (t) => ({
+		case "parent": return j(ks, (t) => ({
 			nodeType: e,
 			parent: t
 		}));
-		case "leaf": return j(Ya, (t) => ({
+		case "leaf": return j(Xa, (t) => ({
 			nodeType: e,
 			leaf: t
 		}));
 	}
 });
-function Gs(e) {
+function Ks(e) {
 	switch (e.nodeType) {
 		case "parent": return e.parent.hpkePublicKey;
 		case "leaf": return e.leaf.hpkePublicKey;
 	}
 }
-function Ks(e) {
+function qs(e) {
 	if (e[e.length - 1] === void 0) throw new k("The last node in the ratchet tree must be non-blank.");
-	let t = qs(e.length), n = e.slice();
+	let t = Js(e.length), n = e.slice();
 	for (; n.length < t;) n.push(void 0);
 	return n;
 }
-function qs(e) {
+function Js(e) {
 	let t = 0;
 	for (; (1 << t + 1) - 1 < e;) t++;
 	return (1 << t + 1) - 1;
 }
-function Js(e) {
+function Ys(e) {
 	let t = e.length - 1;
 	for (; t >= 0 && e[t] === void 0;) t--;
 	return e.slice(0, t + 1);
 }
-var Ys = I(V(Hi(Us)), Js), Xs = j(H(Ui(Ws)), Ks);
-function Zs(e) {
-	let t = e.findIndex((e, t) => e === void 0 && js(G(t)));
+var Xs = I(V(Ui(Ws)), Ys), Zs = j(H(Wi(Gs)), qs);
+function Qs(e) {
+	let t = e.findIndex((e, t) => e === void 0 && Ms(G(t)));
 	if (!(t < 0)) return G(t);
 }
-function Qs(e) {
-	let t = Zs(e);
+function $s(e) {
+	let t = Qs(e);
 	return t === void 0 ? G(e.length + 1) : t;
 }
-function $s(e, t) {
+function ec(e, t) {
 	let n = G(e.length + 1);
 	return [[
 		...e,
@@ -4949,10 +4961,10 @@ function $s(e, t) {
 		...Array(e.length - 1)
 	], n];
 }
-function ec(e, t) {
-	let n = Zs(e);
-	if (n === void 0) return $s(e, t);
-	let r = Ms(n), i = Bs(n, J(e.length)), a = e.slice();
+function tc(e, t) {
+	let n = Qs(e);
+	if (n === void 0) return ec(e, t);
+	let r = Ns(n), i = Vs(n, J(e.length)), a = e.slice();
 	for (let t of i) {
 		let n = e[t];
 		if (n !== void 0) {
@@ -4971,53 +4983,53 @@ function ec(e, t) {
 		leaf: t
 	}, [a, n];
 }
-function tc(e, t, n) {
-	let r = q(n), i = Bs(r, J(e.length)), a = e.slice();
+function nc(e, t, n) {
+	let r = q(n), i = Vs(r, J(e.length)), a = e.slice();
 	for (let t of i) e[t] !== void 0 && (a[t] = void 0);
 	return a[r] = {
 		nodeType: "leaf",
 		leaf: t
 	}, a;
 }
-function nc(e, t) {
-	let n = q(t), r = Bs(n, J(e.length)), i = e.slice();
+function rc(e, t) {
+	let n = q(t), r = Vs(n, J(e.length)), i = e.slice();
 	for (let t of r) e[t] !== void 0 && (i[t] = void 0);
-	return i[n] = void 0, rc(i);
+	return i[n] = void 0, ic(i);
 }
-function rc(e) {
-	return Ks(Js(e));
-}
-function ic(e, t) {
-	let n = e[t];
-	if (n === void 0) {
-		if (js(t)) return [];
-		let n = Is(t), r = Ls(t), i = ic(e, n), a = ic(e, r);
-		return [...i, ...a];
-	}
-	return js(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => q(K(e)))];
+function ic(e) {
+	return qs(Ys(e));
 }
 function ac(e, t) {
-	let n = q(e), r = Ms(G(t.length)), i = Vs(n, r);
-	return Bs(n, r).filter((e, n) => ic(t, i[n]).length !== 0);
+	let n = e[t];
+	if (n === void 0) {
+		if (Ms(t)) return [];
+		let n = Ls(t), r = Rs(t), i = ac(e, n), a = ac(e, r);
+		return [...i, ...a];
+	}
+	return Ms(t) ? [t] : [t, ...(n.nodeType === "parent" ? n.parent.unmergedLeaves : []).map((e) => q(K(e)))];
 }
 function oc(e, t) {
-	let n = q(e), r = J(t.length), i = Vs(n, r);
-	return Bs(n, r).reduce((e, n, r) => {
-		let a = ic(t, i[r]);
+	let n = q(e), r = Ns(G(t.length)), i = Hs(n, r);
+	return Vs(n, r).filter((e, n) => ac(t, i[n]).length !== 0);
+}
+function sc(e, t) {
+	let n = q(e), r = J(t.length), i = Hs(n, r);
+	return Vs(n, r).reduce((e, n, r) => {
+		let a = ac(t, i[r]);
 		return a.length === 0 ? e : [...e, {
 			nodeIndex: n,
 			resolution: a
 		}];
 	}, []);
 }
-function sc(e, t) {
+function cc(e, t) {
 	let n = e.slice();
 	function r(e) {
 		return t.find((t) => e === t) !== void 0;
 	}
 	for (let [t, i] of e.entries()) if (i !== void 0) {
 		let e = G(t);
-		js(e) && r(Ms(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
+		Ms(e) && r(Ns(e)) ? n[t] = void 0 : i.nodeType === "parent" && (n[t] = {
 			...i,
 			parent: {
 				...i.parent,
@@ -5025,12 +5037,12 @@ function sc(e, t) {
 			}
 		});
 	}
-	return rc(n);
+	return ic(n);
 }
-function cc(e, t, n) {
-	let r = Fs(J(e.length)), i = q(t);
+function lc(e, t, n) {
+	let r = Is(J(e.length)), i = q(t);
 	for (; i != r;) {
-		i = Rs(i, J(e.length));
+		i = zs(i, J(e.length));
 		let t = e[i];
 		if (t !== void 0) {
 			if (t.nodeType === "leaf") throw new k("Expected parent node");
@@ -5039,40 +5051,40 @@ function cc(e, t, n) {
 		}
 	}
 }
-function lc(e, t) {
-	return cc(e, Ms(t), (e, t) => e)?.[0] ?? Fs(J(e.length));
-}
 function uc(e, t) {
+	return lc(e, Ns(t), (e, t) => e)?.[0] ?? Is(J(e.length));
+}
+function dc(e, t) {
 	let n = e.findIndex((e, n) => {
-		if (js(G(n)) && e !== void 0) {
+		if (Ms(G(n)) && e !== void 0) {
 			if (e.nodeType === "parent") throw new k("Found parent node in leaf node position");
-			return U(F(Ja)(e.leaf), F(Ja)(t));
+			return U(F(Ya)(e.leaf), F(Ya)(t));
 		}
 		return !1;
 	});
-	return n === -1 ? void 0 : Ms(G(n));
+	return n === -1 ? void 0 : Ns(G(n));
 }
-function dc(e, t) {
+function fc(e, t) {
 	let n = e[q(t)];
 	if (n === void 0 || n.nodeType === "parent") throw new O("Unable to find leafnode for leafIndex");
 	return n.leaf.signaturePublicKey;
 }
 // node_modules/ts-mls/dist/src/treeHash.js
-var fc = L([
-	Ts,
+var pc = L([
+	Es,
 	R,
-	Hi(Ja)
+	Ui(Ya)
 ], (e) => [
 	e.nodeType,
 	e.leafIndex,
 	e.leafNode
-]), pc = M([ki, Ui(Ya)], (e, t) => ({
+]), mc = M([Ai, Wi(Xa)], (e, t) => ({
 	nodeType: "leaf",
 	leafIndex: e,
 	leafNode: t
-})), mc = L([
-	Ts,
-	Hi(Ds),
+})), hc = L([
+	Es,
+	Ui(Os),
 	z,
 	z
 ], (e) => [
@@ -5080,8 +5092,8 @@ var fc = L([
 	e.parentNode,
 	e.leftHash,
 	e.rightHash
-]), hc = M([
-	Ui(Os),
+]), gc = M([
+	Wi(ks),
 	B,
 	B
 ], (e, t, n) => ({
@@ -5090,22 +5102,22 @@ var fc = L([
 	leftHash: t,
 	rightHash: n
 }));
-P(Es, (e) => {
+P(Ds, (e) => {
 	switch (e) {
-		case "leaf": return pc;
-		case "parent": return hc;
+		case "leaf": return mc;
+		case "parent": return gc;
 	}
 });
-async function gc(e, t) {
-	return _c(e, Ps(e.length), t);
+async function _c(e, t) {
+	return vc(e, Fs(e.length), t);
 }
-async function _c(e, t, n) {
-	if (js(t)) {
+async function vc(e, t, n) {
+	if (Ms(t)) {
 		let r = e[t];
 		if (r?.nodeType === "parent") throw new k("Somehow found parent node in leaf position");
-		let i = F(fc)({
+		let i = F(pc)({
 			nodeType: "leaf",
-			leafIndex: Ms(t),
+			leafIndex: Ns(t),
 			leafNode: r?.leaf
 		});
 		return await n.digest(i);
@@ -5113,17 +5125,17 @@ async function _c(e, t, n) {
 	{
 		let r = e[t];
 		if (r?.nodeType === "leaf") throw new k("Somehow found leaf node in parent position");
-		let i = await _c(e, Is(t), n), a = await _c(e, Ls(t), n), o = {
+		let i = await vc(e, Ls(t), n), a = await vc(e, Rs(t), n), o = {
 			nodeType: "parent",
 			parentNode: r?.parent,
 			leftHash: i,
 			rightHash: a
 		};
-		return await n.digest(F(mc)(o));
+		return await n.digest(F(hc)(o));
 	}
 }
 // node_modules/ts-mls/dist/src/parentHash.js
-var vc = L([
+var yc = L([
 	z,
 	z,
 	z
@@ -5132,25 +5144,25 @@ var vc = L([
 	e.parentHash,
 	e.originalSiblingTreeHash
 ]);
-function yc(e, t) {
+function bc(e, t) {
 	for (let n of e) if ((t[n] ?? 0) !== 1) return !1;
 	return !0;
 }
-async function bc(e, t) {
+async function xc(e, t) {
 	let n = e.reduce((e, t, n) => t !== void 0 && t.nodeType === "parent" ? [...e, n] : e, []);
-	return n.length === 0 || yc(n, await xc(e, t));
+	return n.length === 0 || bc(n, await Sc(e, t));
 }
-function xc(e, t) {
+function Sc(e, t) {
 	return e.reduce(async (n, r, i) => {
 		let a = G(i);
-		if (!js(a) || r === void 0) return n;
-		let o = { ...await n }, s = Fs(J(e.length));
+		if (!Ms(a) || r === void 0) return n;
+		let o = { ...await n }, s = Is(J(e.length));
 		for (; a !== s;) {
 			let n = e[a];
 			if (n === void 0) continue;
-			let [r, i] = await Cc(e, a, t);
+			let [r, i] = await wc(e, a, t);
 			if (i === void 0) throw new k("Reached root before completing parent hash coeverage");
-			let s = Sc(n);
+			let s = Cc(n);
 			if (s !== void 0 && U(r, s)) {
 				let e = (o[i] ?? 0) + 1;
 				o = {
@@ -5163,41 +5175,41 @@ function xc(e, t) {
 		return o;
 	}, Promise.resolve({}));
 }
-function Sc(e) {
+function Cc(e) {
 	if (e.nodeType === "parent") return e.parent.parentHash;
 	if (e.leaf.leafNodeSource === "commit") return e.leaf.parentHash;
 }
-async function Cc(e, t, n) {
-	let r = Fs(J(e.length));
+async function wc(e, t, n) {
+	let r = Is(J(e.length));
 	if (t === r) return [/* @__PURE__ */ new Uint8Array(), void 0];
-	let i = lc(e, t), a = e[i];
+	let i = uc(e, t), a = e[i];
 	if (i === r && a === void 0) return [/* @__PURE__ */ new Uint8Array(), i];
-	let o = t < i ? Ls(i) : Is(i);
+	let o = t < i ? Rs(i) : Ls(i);
 	if (a === void 0 || a.nodeType === "leaf") throw new k("Expected non-blank parent Node");
-	let s = await _c(sc(e, a.parent.unmergedLeaves), o, n), c = {
+	let s = await vc(cc(e, a.parent.unmergedLeaves), o, n), c = {
 		encryptionKey: a.parent.hpkePublicKey,
 		parentHash: a.parent.parentHash,
 		originalSiblingTreeHash: s
 	};
-	return [await n.digest(F(vc)(c)), i];
+	return [await n.digest(F(yc)(c)), i];
 }
 // node_modules/ts-mls/dist/src/hpkeCiphertext.js
-var wc = L([z, z], (e) => [e.kemOutput, e.ciphertext]), Tc = M([B, B], (e, t) => ({
+var Tc = L([z, z], (e) => [e.kemOutput, e.ciphertext]), Ec = M([B, B], (e, t) => ({
 	kemOutput: e,
 	ciphertext: t
-})), Ec = L([z, V(wc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Dc = M([B, H(Tc)], (e, t) => ({
+})), Dc = L([z, V(Tc)], (e) => [e.hpkePublicKey, e.encryptedPathSecret]), Oc = M([B, H(Ec)], (e, t) => ({
 	hpkePublicKey: e,
 	encryptedPathSecret: t
-})), Oc = L([Ja, V(Ec)], (e) => [e.leafNode, e.nodes]), kc = M([Za, H(Dc)], (e, t) => ({
+})), kc = L([Ya, V(Dc)], (e) => [e.leafNode, e.nodes]), Ac = M([Qa, H(Oc)], (e, t) => ({
 	leafNode: e,
 	nodes: t
 }));
-async function Ac(e, t, n, r, i, a = []) {
+async function jc(e, t, n, r, i, a = []) {
 	let o = e[q(t)];
 	if (o === void 0 || o.nodeType === "parent") throw new k("Expected non-blank leaf node");
-	let s = i.rng.randomBytes(i.kdf.size), c = await W(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = oc(t, e), d = e.slice();
-	Pc(d, t);
-	let [f, p] = await Nc(u, s, t, d, i, new Set(a)), m = await Mc(u, p, i), h = await Cc(m, q(t), i.hash), g = await eo({
+	let s = i.rng.randomBytes(i.kdf.size), c = await W(s, "node", i.kdf), l = await i.hpke.deriveKeyPair(c), u = sc(t, e), d = e.slice();
+	Fc(d, t);
+	let [f, p] = await Pc(u, s, t, d, i, new Set(a)), m = await Nc(u, p, i), h = await wc(m, q(t), i.hash), g = await to({
 		leafNodeSource: "commit",
 		hpkePublicKey: await i.hpke.exportPublicKey(l.publicKey),
 		extensions: o.leaf.extensions,
@@ -5212,7 +5224,7 @@ async function Ac(e, t, n, r, i, a = []) {
 		nodeType: "leaf",
 		leaf: g
 	};
-	let ee = await gc(m, i.hash), te = {
+	let ee = await _c(m, i.hash), te = {
 		...n,
 		treeHash: ee,
 		epoch: n.epoch + 1n
@@ -5221,17 +5233,17 @@ async function Ac(e, t, n, r, i, a = []) {
 		m,
 		{
 			leafNode: g,
-			nodes: await Promise.all(ne.map(jc(e, m, te, i)))
+			nodes: await Promise.all(ne.map(Mc(e, m, te, i)))
 		},
 		ne,
 		l.privateKey
 	];
 }
-function jc(e, t, n, r) {
+function Mc(e, t, n, r) {
 	return async (i) => ({
-		hpkePublicKey: Gs(t[i.nodeIndex]),
+		hpkePublicKey: Ks(t[i.nodeIndex]),
 		encryptedPathSecret: await Promise.all(i.sendTo.map(async (t) => {
-			let { ct: a, enc: o } = await vs(await r.hpke.importPublicKey(Gs(e[t])), "UpdatePathNode", F(bs)(n), i.secret, r.hpke);
+			let { ct: a, enc: o } = await ys(await r.hpke.importPublicKey(Ks(e[t])), "UpdatePathNode", F(xs)(n), i.secret, r.hpke);
 			return {
 				ciphertext: a,
 				kemOutput: o
@@ -5239,9 +5251,9 @@ function jc(e, t, n, r) {
 		}))
 	});
 }
-async function Mc(e, t, n) {
+async function Nc(e, t, n) {
 	for (let r = e.length - 1; r >= 0; r--) {
-		let { nodeIndex: i } = e[r], a = await Cc(t, i, n.hash), o = t[i];
+		let { nodeIndex: i } = e[r], a = await wc(t, i, n.hash), o = t[i];
 		if (o === void 0 || o.nodeType === "leaf") throw new k("Expected non-blank parent node");
 		t[i] = {
 			nodeType: "parent",
@@ -5253,7 +5265,7 @@ async function Mc(e, t, n) {
 	}
 	return t;
 }
-async function Nc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
+async function Pc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 	return await e.reduce(async (e, { nodeIndex: t, resolution: n }) => {
 		let [r, o] = await e, s = r[0], c = await W(s.secret, "path", i.kdf), l = await W(c, "node", i.kdf), { publicKey: u } = await i.hpke.deriveKeyPair(l);
 		return o[t] = {
@@ -5274,10 +5286,10 @@ async function Nc(e, t, n, r, i, a = /* @__PURE__ */ new Set()) {
 		sendTo: []
 	}], r]));
 }
-function Pc(e, t) {
-	for (let n of Bs(q(t), J(e.length))) e[n] = void 0;
+function Fc(e, t) {
+	for (let n of Vs(q(t), J(e.length))) e[n] = void 0;
 }
-async function Fc(e, t, n, r, i = !1) {
+async function Ic(e, t, n, r, i = !1) {
 	if (!i) {
 		let r = e[q(t)];
 		if (r === void 0 || r.nodeType === "parent") throw new k("Leaf node not defined or is parent");
@@ -5289,12 +5301,12 @@ async function Fc(e, t, n, r, i = !1) {
 		nodeType: "leaf",
 		leaf: n.leafNode
 	};
-	let o = ac(t, e).reverse();
-	Pc(a, t);
+	let o = oc(t, e).reverse();
+	Fc(a, t);
 	let s = n.nodes.slice().reverse();
 	if (s.length !== o.length) throw new O("Invalid length of UpdatePath");
 	for (let [e, t] of o.entries()) {
-		let n = await Cc(a, t, r);
+		let n = await wc(a, t, r);
 		a[t] = {
 			nodeType: "parent",
 			parent: {
@@ -5304,17 +5316,17 @@ async function Fc(e, t, n, r, i = !1) {
 			}
 		};
 	}
-	if (!U((await Cc(a, q(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
+	if (!U((await wc(a, q(t), r))[0], n.leafNode.parentHash)) throw new O("Parent hash did not match the UpdatePath");
 	return a;
 }
-function Ic(e, t, n) {
-	let r = oc(n, e);
-	for (let { nodeIndex: n } of r) if (Hs(q(t), n, e.length)) return n;
+function Lc(e, t, n) {
+	let r = sc(n, e);
+	for (let { nodeIndex: n } of r) if (Us(q(t), n, e.length)) return n;
 	throw new O("Could not find common ancestor");
 }
-function Lc(e, t, n, r) {
-	let i = oc(n, e);
-	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Hs(q(t), a, e.length)) return {
+function Rc(e, t, n, r) {
+	let i = sc(n, e);
+	for (let [n, { nodeIndex: a, resolution: o }] of i.entries()) if (Us(q(t), a, e.length)) return {
 		nodeIndex: a,
 		resolution: o,
 		updateNode: r.nodes[n]
@@ -5322,38 +5334,38 @@ function Lc(e, t, n, r) {
 	throw new O("Could not find common ancestor");
 }
 // node_modules/ts-mls/dist/src/commit.js
-var Rc = L([V(gs), Hi(Oc)], (e) => [e.proposals, e.path]), zc = M([H(_s), Ui(kc)], (e, t) => ({
+var zc = L([V(_s), Ui(kc)], (e) => [e.proposals, e.path]), Bc = M([H(vs), Wi(Ac)], (e, t) => ({
 	proposals: e,
 	path: t
-})), Bc = {
+})), Vc = {
 	application: 1,
 	proposal: 2,
 	commit: 3
-}, Vc = I(Ti, (e) => Bc[e]), Hc = N(Ei, Wi(Bc)), Uc = {
+}, Hc = I(Ei, (e) => Vc[e]), Uc = N(Di, Gi(Vc)), Wc = {
 	mls_public_message: 1,
 	mls_private_message: 2,
 	mls_welcome: 3,
 	mls_group_info: 4,
 	mls_key_package: 5
-}, Wc = (e) => I(Di, (e) => Uc[e])(e), Gc = N(Oi, Wi(Uc)), Kc = {
+}, Gc = (e) => I(Oi, (e) => Wc[e])(e), Kc = N(ki, Gi(Wc)), qc = {
 	member: 1,
 	external: 2,
 	new_member_proposal: 3,
 	new_member_commit: 4
-}, qc = I(Ti, (e) => Kc[e]), Jc = N(Ei, Wi(Kc)), Yc = (e) => {
+}, Jc = I(Ei, (e) => qc[e]), Yc = N(Di, Gi(qc)), Xc = (e) => {
 	switch (e.senderType) {
-		case "member": return L([qc, R], (e) => [e.senderType, e.leafIndex])(e);
-		case "external": return L([qc, R], (e) => [e.senderType, e.senderIndex])(e);
+		case "member": return L([Jc, R], (e) => [e.senderType, e.leafIndex])(e);
+		case "external": return L([Jc, R], (e) => [e.senderType, e.senderIndex])(e);
 		case "new_member_proposal":
-		case "new_member_commit": return qc(e.senderType);
+		case "new_member_commit": return Jc(e.senderType);
 	}
-}, Xc = P(Jc, (e) => {
+}, Zc = P(Yc, (e) => {
 	switch (e) {
-		case "member": return j(ki, (t) => ({
+		case "member": return j(Ai, (t) => ({
 			senderType: e,
 			leafIndex: t
 		}));
-		case "external": return j(ki, (t) => ({
+		case "external": return j(Ai, (t) => ({
 			senderType: e,
 			senderIndex: t
 		}));
@@ -5361,10 +5373,10 @@ var Rc = L([V(gs), Hi(Oc)], (e) => [e.proposals, e.path]), zc = M([H(_s), Ui(kc)
 		case "new_member_commit": return j(() => [void 0, 0], () => ({ senderType: e }));
 	}
 });
-function Zc(e) {
+function Qc(e) {
 	return e.senderType === "member" ? e.leafIndex : void 0;
 }
-var Qc = L([
+var $c = L([
 	R,
 	R,
 	(e) => [4, (t, n) => {
@@ -5374,50 +5386,50 @@ var Qc = L([
 	e.leafIndex,
 	e.generation,
 	e.reuseGuard
-]), $c = L([
+]), el = L([
 	z,
-	Ai,
-	Vc
+	ji,
+	Hc
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.contentType
 ]);
-function el(e, t) {
+function tl(e, t) {
 	return t.length < e.kdf.size ? t : t.subarray(0, e.kdf.size);
 }
-async function tl(e, t, n) {
-	let r = el(e, n), i = e.hpke.keyLength;
-	return await po(t, "key", r, i, e.kdf);
-}
 async function nl(e, t, n) {
-	let r = el(e, n), i = e.hpke.nonceLength;
-	return await po(t, "nonce", r, i, e.kdf);
+	let r = tl(e, n), i = e.hpke.keyLength;
+	return await mo(t, "key", r, i, e.kdf);
+}
+async function rl(e, t, n) {
+	let r = tl(e, n), i = e.hpke.nonceLength;
+	return await mo(t, "nonce", r, i, e.kdf);
 }
 // node_modules/ts-mls/dist/src/framedContent.js
-var rl = L([Vc, z], (e) => [e.contentType, e.applicationData]), il = L([Vc, ts], (e) => [e.contentType, e.proposal]), al = L([Vc, Rc], (e) => [e.contentType, e.commit]), ol = (e) => {
+var il = L([Hc, z], (e) => [e.contentType, e.applicationData]), al = L([Hc, ns], (e) => [e.contentType, e.proposal]), ol = L([Hc, zc], (e) => [e.contentType, e.commit]), sl = (e) => {
 	switch (e.contentType) {
-		case "application": return rl(e);
-		case "proposal": return il(e);
-		case "commit": return al(e);
+		case "application": return il(e);
+		case "proposal": return al(e);
+		case "commit": return ol(e);
 	}
-}, sl = j(B, (e) => ({
+}, cl = j(B, (e) => ({
 	contentType: "application",
 	applicationData: e
-})), cl = j(us, (e) => ({
+})), ll = j(ds, (e) => ({
 	contentType: "proposal",
 	proposal: e
-})), ll = j(zc, (e) => ({
+})), ul = j(Bc, (e) => ({
 	contentType: "commit",
 	commit: e
-})), ul = P(Hc, (e) => {
+})), dl = P(Uc, (e) => {
 	switch (e) {
-		case "application": return sl;
-		case "proposal": return cl;
-		case "commit": return ll;
+		case "application": return cl;
+		case "proposal": return ll;
+		case "commit": return ul;
 	}
 });
-function dl(e, t, n) {
+function fl(e, t, n) {
 	return {
 		protocolVersion: n.version,
 		wireformat: t,
@@ -5426,40 +5438,40 @@ function dl(e, t, n) {
 		context: n
 	};
 }
-var fl = L([
+var pl = L([
 	z,
-	Ai,
-	Yc,
+	ji,
+	Xc,
 	z,
-	ol
+	sl
 ], (e) => [
 	e.groupId,
 	e.epoch,
 	e.sender,
 	e.authenticatedData,
 	e
-]), pl = M([
+]), ml = M([
 	B,
-	ji,
-	Xc,
+	Mi,
+	Zc,
 	B,
-	ul
+	dl
 ], (e, t, n, r, i) => ({
 	groupId: e,
 	epoch: t,
 	sender: n,
 	authenticatedData: r,
 	...i
-})), ml = L([
-	fa,
-	Wc,
-	fl,
+})), hl = L([
+	pa,
+	Gc,
+	pl,
 	(e) => {
 		switch (e.senderType) {
 			case "member":
-			case "new_member_commit": return bs(e.context);
+			case "new_member_commit": return xs(e.context);
 			case "external":
-			case "new_member_proposal": return wi;
+			case "new_member_proposal": return Ti;
 		}
 	}
 ], (e) => [
@@ -5467,19 +5479,19 @@ var fl = L([
 	e.wireformat,
 	e.content,
 	e
-]), hl = (e) => {
+]), gl = (e) => {
 	switch (e.contentType) {
-		case "commit": return gl(e);
+		case "commit": return _l(e);
 		case "application":
-		case "proposal": return wi;
+		case "proposal": return Ti;
 	}
-}, gl = I(z, (e) => e.confirmationTag), _l = L([z, hl], (e) => [e.signature, e]), vl = j(B, (e) => ({
+}, _l = I(z, (e) => e.confirmationTag), vl = L([z, gl], (e) => [e.signature, e]), yl = j(B, (e) => ({
 	contentType: "commit",
 	confirmationTag: e
 }));
-function yl(e) {
+function bl(e) {
 	switch (e) {
-		case "commit": return M([B, vl], (e, t) => ({
+		case "commit": return M([B, yl], (e, t) => ({
 			signature: e,
 			...t
 		}));
@@ -5490,19 +5502,19 @@ function yl(e) {
 		}));
 	}
 }
-async function bl(e, t, n, r, i, a) {
-	return ua(e, "FramedContentTBS", F(ml)(dl(n, t, i)), r.signature, a);
-}
-function xl(e, t, n) {
-	return la(e, "FramedContentTBS", F(ml)(t), n);
+async function xl(e, t, n, r, i, a) {
+	return da(e, "FramedContentTBS", F(hl)(fl(n, t, i)), r.signature, a);
 }
 function Sl(e, t, n) {
+	return ua(e, "FramedContentTBS", F(hl)(t), n);
+}
+function Cl(e, t, n) {
 	return n.mac(e, t);
 }
-function Cl(e, t, n, r) {
+function wl(e, t, n, r) {
 	return r.verifyMac(e, t, n);
 }
-async function wl(e, t, n, r, i, a, o) {
+async function Tl(e, t, n, r, i, a, o) {
 	let s = {
 		protocolVersion: e.version,
 		wireformat: t,
@@ -5516,40 +5528,40 @@ async function wl(e, t, n, r, i, a, o) {
 		},
 		senderType: "member",
 		context: e
-	}, c = await xl(a, s, o);
+	}, c = await Sl(a, s, o);
 	return {
 		framedContent: s.content,
 		signature: c
 	};
 }
 // node_modules/ts-mls/dist/src/authenticatedContent.js
-var Tl = L([
-	Wc,
-	fl,
-	_l
+var El = L([
+	Gc,
+	pl,
+	vl
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.auth
 ]);
-P(pl, (e) => j(yl(e.contentType), (t) => ({
+P(ml, (e) => j(bl(e.contentType), (t) => ({
 	content: e,
 	auth: t
 })));
-var El = L([ml, _l], (e) => [e.contentTbs, e.auth]);
-function Dl(e, t, n) {
-	return n.mac(e, F(El)(t));
+var Dl = L([hl, vl], (e) => [e.contentTbs, e.auth]);
+function Ol(e, t, n) {
+	return n.mac(e, F(Dl)(t));
 }
-function Ol(e, t, n, r) {
-	return r.verifyMac(e, n, F(El)(t));
+function kl(e, t, n, r) {
+	return r.verifyMac(e, n, F(Dl)(t));
 }
-function kl(e, t) {
-	return Bi("MLS 1.0 Proposal Reference", F(Tl)(e), t);
+function Al(e, t) {
+	return Vi("MLS 1.0 Proposal Reference", F(El)(e), t);
 }
 // node_modules/ts-mls/dist/src/groupInfo.js
-var Al = L([
-	bs,
-	V(na),
+var jl = L([
+	xs,
+	V(ra),
 	z,
 	R
 ], (e) => [
@@ -5557,53 +5569,53 @@ var Al = L([
 	e.extensions,
 	e.confirmationTag,
 	e.signer
-]), jl = M([
-	xs,
-	H(ra),
+]), Ml = M([
+	Ss,
+	H(ia),
 	B,
-	ki
+	Ai
 ], (e, t, n, r) => ({
 	groupContext: e,
 	extensions: t,
 	confirmationTag: n,
 	signer: r
-})), Ml = L([Al, z], (e) => [e, e.signature]), Nl = M([jl, B], (e, t) => ({
+})), Nl = L([jl, z], (e) => [e, e.signature]), Pl = M([Ml, B], (e, t) => ({
 	...e,
 	signature: t
 }));
-function Pl(e) {
+function Fl(e) {
 	let t = e.extensions.find((e) => e.extensionType === "ratchet_tree");
 	if (t !== void 0) {
-		let e = Xs(t.extensionData, 0);
+		let e = Zs(t.extensionData, 0);
 		if (e === void 0) throw new qn("Could not decode RatchetTree");
 		return e[0];
 	}
 }
-async function Fl(e, t, n) {
-	let r = await la(t, "GroupInfoTBS", F(Al)(e), n);
+async function Il(e, t, n) {
+	let r = await ua(t, "GroupInfoTBS", F(jl)(e), n);
 	return {
 		...e,
 		signature: r
 	};
 }
-function Il(e, t, n) {
-	return ua(t, "GroupInfoTBS", F(Al)(e), e.signature, n);
+function Ll(e, t, n) {
+	return da(t, "GroupInfoTBS", F(jl)(e), e.signature, n);
 }
-async function Ll(e, t, n, r) {
-	let i = await W(await Ss(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
+async function Rl(e, t, n, r) {
+	let i = await W(await Cs(e.groupContext, t, r.kdf, n), "confirm", r.kdf);
 	return r.hash.verifyMac(i, e.confirmationTag, e.groupContext.confirmedTranscriptHash);
 }
-async function Rl(e, t, n) {
+async function zl(e, t, n) {
 	return W(await n.extract(e, t), "welcome", n);
 }
-async function zl(e, t, n, r, i) {
-	return po(await W(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
+async function Bl(e, t, n, r, i) {
+	return mo(await W(e, t, i.kdf), "exported", await i.hash.digest(n), r, i.kdf);
 }
-async function Bl(e, t, n, r) {
-	let i = await Ss(n, e, r, t), a = await W(i, "encryption", r);
-	return [await Vl(i, r), a];
+async function Vl(e, t, n, r) {
+	let i = await Cs(n, e, r, t), a = await W(i, "encryption", r);
+	return [await Hl(i, r), a];
 }
-async function Vl(e, t) {
+async function Hl(e, t) {
 	return {
 		initSecret: await W(e, "init", t),
 		senderDataSecret: await W(e, "sender data", t),
@@ -5615,8 +5627,8 @@ async function Vl(e, t) {
 		epochAuthenticator: await W(e, "authentication", t)
 	};
 }
-async function Hl(e, t, n, r, i) {
-	let a = await Cs(n, e, t, i), o = await Rl(a, r, i), [s, c] = await Bl(a, r, n, i);
+async function Ul(e, t, n, r, i) {
+	let a = await ws(n, e, t, i), o = await zl(a, r, i), [s, c] = await Vl(a, r, n, i);
 	return {
 		welcomeSecret: o,
 		joinerSecret: a,
@@ -5625,27 +5637,27 @@ async function Hl(e, t, n, r, i) {
 	};
 }
 // node_modules/ts-mls/dist/src/secretTree.js
-var Ul = L([
+var Wl = L([
 	z,
 	R,
-	Ii(R, z)
+	Li(R, z)
 ], (e) => [
 	e.secret,
 	e.generation,
 	e.unusedGenerations
-]), Wl = M([
+]), Gl = M([
 	B,
-	ki,
-	Li(ki, B)
+	Ai,
+	Ri(Ai, B)
 ], (e, t, n) => ({
 	secret: e,
 	generation: t,
 	unusedGenerations: n
-})), Gl = L([Ul, Ul], (e) => [e.handshake, e.application]), Kl = M([Wl, Wl], (e, t) => ({
+})), Kl = L([Wl, Wl], (e) => [e.handshake, e.application]), ql = M([Gl, Gl], (e, t) => ({
 	handshake: e,
 	application: t
-})), ql = V(Gl), Jl = H(Kl);
-function Yl(e) {
+})), Jl = V(Kl), Yl = H(ql);
+function Xl(e) {
 	let t = Array(e.length * 2);
 	for (let n of e) {
 		t.push(n.application.secret), t.push(n.handshake.secret);
@@ -5654,54 +5666,54 @@ function Yl(e) {
 	}
 	return t;
 }
-function Xl(e, t, n) {
-	let r = Array(Ns(e)), i = Fs(e);
-	return r[i] = t, Ql(r, i, n);
+function Zl(e, t, n) {
+	let r = Array(Ps(e)), i = Is(e);
+	return r[i] = t, $l(r, i, n);
 }
-async function Zl(e, t, n) {
-	let r = await Xl(e, t, n);
+async function Ql(e, t, n) {
+	let r = await Zl(e, t, n);
 	return await Promise.all(r.map(async (e) => {
-		let t = await su(e, "application", n);
+		let t = await cu(e, "application", n);
 		return {
-			handshake: await su(e, "handshake", n),
+			handshake: await cu(e, "handshake", n),
 			application: t
 		};
 	}));
 }
-async function Ql(e, t, n) {
-	if (js(t)) return e;
-	let r = Is(t), i = Ls(t), a = e[t];
-	if (a === void 0) throw new k("Bad node index for secret tree");
-	let o = await po(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await po(a, "tree", new TextEncoder().encode("right"), n.size, n);
-	return e[r] = o, e[i] = s, Ql(await Ql(e, r, n), i, n);
-}
 async function $l(e, t, n) {
-	return await mo(e, "nonce", t, n.hpke.nonceLength, n.kdf);
+	if (Ms(t)) return e;
+	let r = Ls(t), i = Rs(t), a = e[t];
+	if (a === void 0) throw new k("Bad node index for secret tree");
+	let o = await mo(a, "tree", new TextEncoder().encode("left"), n.size, n), s = await mo(a, "tree", new TextEncoder().encode("right"), n.size, n);
+	return e[r] = o, e[i] = s, $l(await $l(e, r, n), i, n);
 }
 async function eu(e, t, n) {
-	return await mo(e, "key", t, n.hpke.keyLength, n.kdf);
+	return await ho(e, "nonce", t, n.hpke.nonceLength, n.kdf);
 }
-async function tu(e, t, n, r) {
-	let i = await $l(e, t, r);
+async function tu(e, t, n) {
+	return await ho(e, "key", t, n.hpke.keyLength, n.kdf);
+}
+async function nu(e, t, n, r) {
+	let i = await eu(e, t, r);
 	if (i.length >= 4 && n.length >= 4) for (let e = 0; e < 4; e++) i[e] ^= n[e];
 	else throw new O("Reuse guard or nonce incorrect length");
 	return i;
 }
-async function nu(e, t, n, r) {
+async function ru(e, t, n, r) {
 	let i = e[t];
 	if (i === void 0) throw new k("Bad node index for secret tree");
-	return ru(i, t, ou(i, n), r.rng.randomBytes(4), e, n, [], r);
+	return iu(i, t, su(i, n), r.rng.randomBytes(4), e, n, [], r);
 }
-async function ru(e, t, n, r, i, a, o, s) {
-	let c = await mo(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
+async function iu(e, t, n, r, i, a, o, s) {
+	let c = await ho(n.secret, "secret", n.generation, s.kdf.size, s.kdf), l = {
 		...n,
 		secret: c,
 		generation: n.generation + 1
 	};
-	return await iu(e, t, n.secret, n.generation, r, i, a, o, s, l);
+	return await au(e, t, n.secret, n.generation, r, i, a, o, s, l);
 }
-async function iu(e, t, n, r, i, a, o, s, c, l) {
-	let { nonce: u, key: d } = await au(n, r, i, c), f = o === "application" ? {
+async function au(e, t, n, r, i, a, o, s, c, l) {
+	let { nonce: u, key: d } = await ou(n, r, i, c), f = o === "application" ? {
 		...e,
 		application: l
 	} : {
@@ -5721,126 +5733,126 @@ async function iu(e, t, n, r, i, a, o, s, c, l) {
 		]
 	};
 }
-async function au(e, t, n, r) {
-	let i = await eu(e, t, r);
+async function ou(e, t, n, r) {
+	let i = await tu(e, t, r);
 	return {
-		nonce: await tu(e, t, n, r),
+		nonce: await nu(e, t, n, r),
 		key: i
 	};
 }
-function ou(e, t) {
+function su(e, t) {
 	switch (t) {
 		case "application": return e.application;
 		case "proposal": return e.handshake;
 		case "commit": return e.handshake;
 	}
 }
-async function su(e, t, n) {
+async function cu(e, t, n) {
 	return {
-		secret: await po(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
+		secret: await mo(e, t, /* @__PURE__ */ new Uint8Array(), n.size, n),
 		generation: 0,
 		unusedGenerations: {}
 	};
 }
 // node_modules/ts-mls/dist/src/transcriptHash.js
-var cu = L([
-	Wc,
-	fl,
+var lu = L([
+	Gc,
+	pl,
 	z
 ], (e) => [
 	e.wireformat,
 	e.content,
 	e.signature
 ]);
-function lu(e, t, n) {
-	let [r, i] = cu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
+function uu(e, t, n) {
+	let [r, i] = lu(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
-function uu(e, t, n) {
+function du(e, t, n) {
 	let [r, i] = z(t), a = new ArrayBuffer(e.byteLength + r), o = new Uint8Array(a);
 	return o.set(e, 0), i(e.byteLength, a), n.digest(o);
 }
 // node_modules/ts-mls/dist/src/groupSecrets.js
-var du = L([
+var fu = L([
 	z,
-	Hi(z),
-	V(Eo)
+	Ui(z),
+	V(Do)
 ], (e) => [
 	e.joinerSecret,
 	e.pathSecret,
 	e.psks
-]), fu = M([
+]), pu = M([
 	B,
-	Ui(B),
-	H(Do)
+	Wi(B),
+	H(Oo)
 ], (e, t, n) => ({
 	joinerSecret: e,
 	pathSecret: t,
 	psks: n
-})), pu = L([z, wc], (e) => [e.newMember, e.encryptedGroupSecrets]), mu = M([B, Tc], (e, t) => ({
+})), mu = L([z, Tc], (e) => [e.newMember, e.encryptedGroupSecrets]), hu = M([B, Ec], (e, t) => ({
 	newMember: e,
 	encryptedGroupSecrets: t
-})), hu = L([
-	Yi,
-	V(pu),
+})), gu = L([
+	Xi,
+	V(mu),
 	z
 ], (e) => [
 	e.cipherSuite,
 	e.secrets,
 	e.encryptedGroupInfo
-]), gu = M([
-	Xi,
-	H(mu),
+]), _u = M([
+	Zi,
+	H(hu),
 	B
 ], (e, t, n) => ({
 	cipherSuite: e,
 	secrets: t,
 	encryptedGroupInfo: n
 }));
-function _u(e, t) {
-	return po(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
-}
 function vu(e, t) {
-	return po(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
+	return mo(e, "nonce", /* @__PURE__ */ new Uint8Array(), t.hpke.nonceLength, t.kdf);
 }
-async function yu(e, t, n) {
-	let r = await vu(t, n), i = await _u(t, n);
-	return await n.hpke.encryptAead(r, i, void 0, F(Ml)(e));
+function yu(e, t) {
+	return mo(e, "key", /* @__PURE__ */ new Uint8Array(), t.hpke.keyLength, t.kdf);
 }
-async function bu(e, t, n, r) {
-	let i = await Rl(t, n, r.kdf), a = await vu(i, r), o = await _u(i, r);
-	return Nl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
+async function bu(e, t, n) {
+	let r = await yu(t, n), i = await vu(t, n);
+	return await n.hpke.encryptAead(r, i, void 0, F(Nl)(e));
 }
-function xu(e, t, n, r) {
-	return vs(e, "Welcome", t, F(du)(n), r);
+async function xu(e, t, n, r) {
+	let i = await zl(t, n, r.kdf), a = await yu(i, r), o = await vu(i, r);
+	return Pl(await r.hpke.decryptAead(a, o, void 0, e.encryptedGroupInfo), 0)?.[0];
 }
-async function Su(e, t, n, r) {
+function Su(e, t, n, r) {
+	return ys(e, "Welcome", t, F(fu)(n), r);
+}
+async function Cu(e, t, n, r) {
 	let i = n.secrets.find((e) => U(e.newMember, t));
 	if (i === void 0) throw new O("No matching secret found");
-	return fu(await ys(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
+	return pu(await bs(e, "Welcome", n.encryptedGroupInfo, i.encryptedGroupSecrets.kemOutput, i.encryptedGroupSecrets.ciphertext, r), 0)?.[0];
 }
 // node_modules/ts-mls/dist/src/pathSecrets.js
-function Cu(e) {
+function wu(e) {
 	return e.reduce((e, t) => ({
 		...e,
 		[t.nodeIndex]: t.secret
 	}), {});
 }
-async function wu(e, t, n, r) {
-	let i = Fs(J(e.length)), a = (await Tu(e, t, n, r))[i];
+async function Tu(e, t, n, r) {
+	let i = Is(J(e.length)), a = (await Eu(e, t, n, r))[i];
 	if (a === void 0) throw new k("Could not find secret for root");
 	return W(a, "path", r);
 }
-async function Tu(e, t, n, r) {
-	let i = Fs(J(e.length)), a = t, o = { [t]: n };
+async function Eu(e, t, n, r) {
+	let i = Is(J(e.length)), a = t, o = { [t]: n };
 	for (; a != i;) {
-		let t = lc(e, a);
+		let t = uc(e, a);
 		o[t] = e[t] === void 0 ? o[a] : await W(o[a], "path", r), a = t;
 	}
 	return o;
 }
-Ii(R, z), Li(ki, B);
-function Eu(e, t) {
+Li(R, z), Ri(Ai, B);
+function Du(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5849,7 +5861,7 @@ function Eu(e, t) {
 		}
 	};
 }
-function Du(e, t) {
+function Ou(e, t) {
 	return {
 		...e,
 		privateKeys: {
@@ -5858,7 +5870,7 @@ function Du(e, t) {
 		}
 	};
 }
-async function Ou(e, t, n) {
+async function ku(e, t, n) {
 	let r = await Promise.all(Object.entries(e).map(async ([e, t]) => {
 		let r = await W(t, "node", n.kdf), { privateKey: i } = await n.hpke.deriveKeyPair(r);
 		return [Number(e), await n.hpke.exportPrivateKey(i)];
@@ -5869,12 +5881,12 @@ async function Ou(e, t, n) {
 	};
 }
 // node_modules/ts-mls/dist/src/unappliedProposals.js
-var ku = L([ts, Hi(R)], (e) => [e.proposal, e.senderLeafIndex]), Au = M([us, Ui(ki)], (e, t) => ({
+var Au = L([ns, Ui(R)], (e) => [e.proposal, e.senderLeafIndex]), ju = M([ds, Wi(Ai)], (e, t) => ({
 	proposal: e,
 	senderLeafIndex: t
 }));
-Pi(ku), Fi(Au);
-function ju(e, t, n, r) {
+Fi(Au), Ii(ju);
+function Mu(e, t, n, r) {
 	let i = Rn(e);
 	return {
 		...t,
@@ -5885,90 +5897,90 @@ function ju(e, t, n, r) {
 	};
 }
 // node_modules/ts-mls/dist/src/pskIndex.js
-var Mu = { findPsk(e) {} };
-async function Nu(e, t, n, r) {
+var Nu = { findPsk(e) {} };
+async function Pu(e, t, n, r) {
 	return e.reduce(async (r, i, a) => {
 		let [o, s] = await r, c = t.findPsk(i);
 		if (c === void 0) throw new O("Could not find pskId referenced in proposal");
-		return [await ko(o, i, c, a, e.length, n), [...s, i]];
+		return [await Ao(o, i, c, a, e.length, n), [...s, i]];
 	}, Promise.resolve([r, []]));
 }
 // node_modules/ts-mls/dist/src/util/addToMap.js
-function Pu(e, t, n) {
+function Fu(e, t, n) {
 	let r = new Map(e);
 	return r.set(t, n), r;
 }
-var Fu = M([
-	H(Oi),
-	H(Oi),
-	H(ga)
+var Iu = M([
+	H(ki),
+	H(ki),
+	H(_a)
 ], (e, t, n) => ({
 	extensionTypes: e,
 	proposalTypes: t,
 	credentialTypes: n
-})), Iu = { async validateCredential(e, t) {
+})), Lu = { async validateCredential(e, t) {
 	return !0;
-} }, Lu = {
+} }, Ru = {
 	compareKeyPackages(e, t) {
 		return U(e.leafNode.signaturePublicKey, t.leafNode.signaturePublicKey);
 	},
 	compareKeyPackageToLeafNode(e, t) {
 		return U(e.leafNode.signaturePublicKey, t.signaturePublicKey);
 	}
-}, Ru = {
+}, zu = {
 	retainKeysForGenerations: 10,
 	retainKeysForEpochs: 4,
 	maximumForwardRatchetSteps: 200
-}, zu = {
+}, Bu = {
 	maximumTotalLifetime: 2628000n,
 	validateLifetimeOnReceive: !1
-}, Bu = {
+}, Vu = {
 	kind: "padUntilLength",
 	padUntilLength: 256
 };
-function Vu(e, t) {
+function Hu(e, t) {
 	return t.kind === "alwaysPad" ? t.paddingLength : e >= t.padUntilLength ? 0 : t.padUntilLength - e;
 }
 // node_modules/ts-mls/dist/src/clientConfig.js
-var Hu = {
-	keyRetentionConfig: Ru,
-	lifetimeConfig: zu,
-	keyPackageEqualityConfig: Lu,
-	paddingConfig: Bu,
-	authService: Iu
-}, Uu = M([B, Ta], (e, t) => ({
+var Uu = {
+	keyRetentionConfig: zu,
+	lifetimeConfig: Bu,
+	keyPackageEqualityConfig: Ru,
+	paddingConfig: Vu,
+	authService: Lu
+}, Wu = M([B, Ea], (e, t) => ({
 	signaturePublicKey: e,
 	credential: t
 }));
 P(j(B, (e) => new TextDecoder().decode(e)), (e) => {
 	switch (e) {
-		case "active": return xi({ kind: "active" });
-		case "suspendedPendingReinit": return j(Ho, (e) => ({
+		case "active": return Si({ kind: "active" });
+		case "suspendedPendingReinit": return j(Uo, (e) => ({
 			kind: "suspendedPendingReinit",
 			reinit: e
 		}));
-		case "removedFromGroup": return xi({ kind: "removedFromGroup" });
-		default: return Si();
+		case "removedFromGroup": return Si({ kind: "removedFromGroup" });
+		default: return Ci();
 	}
 });
-var Wu = L([
+var Gu = L([
 	z,
-	ql,
-	Ys,
+	Jl,
+	Xs,
 	z,
-	bs
+	xs
 ], (e) => [
 	e.resumptionPsk,
 	e.secretTree,
 	e.ratchetTree,
 	e.senderDataSecret,
 	e.groupContext
-]), Gu = M([
+]), Ku = M([
 	B,
-	Jl,
-	Xs,
+	Yl,
+	Zs,
 	B,
-	xs
+	Ss
 ], (e, t, n, r, i) => ({
 	resumptionPsk: e,
 	secretTree: t,
@@ -5976,12 +5988,12 @@ var Wu = L([
 	senderDataSecret: r,
 	groupContext: i
 }));
-Ri(Wu), zi(Gu), Ri(Wu);
-function Ku(e) {
+zi(Gu), Bi(Ku), zi(Gu);
+function qu(e) {
 	if (e.groupActiveState.kind === "suspendedPendingReinit") throw new Jn("Cannot send messages while Group is suspended pending reinit");
 	if (e.groupActiveState.kind === "removedFromGroup") throw new Jn("Cannot send messages after being removed from group");
 }
-var qu = {
+var Ju = {
 	add: [],
 	update: [],
 	remove: [],
@@ -5990,59 +6002,59 @@ var qu = {
 	external_init: [],
 	group_context_extensions: []
 };
-function Ju(e) {
+function Yu(e) {
 	return e.reduce((e, { proposal: t }) => [...e, ...t.groupContextExtensions.extensions], []);
 }
-async function Yu(e, t, n, r, i, a) {
+async function Xu(e, t, n, r, i, a) {
 	if (e.update.some((e) => e.senderLeafIndex !== void 0 && e.senderLeafIndex === t)) return new O("Commit cannot contain an update proposal sent by committer");
 	if (e.remove.some((e) => e.proposal.remove.removed === t)) return new O("Commit cannot contain a remove proposal removing committer");
 	if (e.update.some(({ senderLeafIndex: t }, n) => e.update.some(({ senderLeafIndex: e }, r) => t === e && n !== r) || e.remove.some((e) => e.proposal.remove.removed === t)) || e.remove.some((t, n) => e.remove.some((e, r) => e.proposal.remove.removed === t.proposal.remove.removed && n !== r) || e.update.some(({ senderLeafIndex: e }) => t.proposal.remove.removed === e))) return new O("Commit cannot contain multiple update and/or remove proposals that apply to the same leaf");
 	if (e.add.some(({ proposal: t }, n) => e.add.some(({ proposal: e }, i) => r.compareKeyPackages(t.add.keyPackage, e.add.keyPackage) && n !== i))) return new O("Commit cannot contain multiple Add proposals that contain KeyPackages that represent the same client");
-	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ms(G(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
-	if (!e.add.every(({ proposal: e }) => oa(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
-	if (e.psk.some((t, n) => e.psk.some((e, r) => U(F(Eo)(t.proposal.psk.preSharedKeyId), F(Eo)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
+	if (e.add.some(({ proposal: t }) => a.some((n, i) => n !== void 0 && n.nodeType === "leaf" && r.compareKeyPackageToLeafNode(t.add.keyPackage, n.leaf) && e.remove.every((e) => e.proposal.remove.removed !== Ns(G(i)))))) return new O("Commit cannot contain an Add proposal for someone already in the group");
+	if (!e.add.every(({ proposal: e }) => sa(n.extensions, e.add.keyPackage.leafNode.capabilities))) return new O("Added leaf node that doesn't support extension in GroupContext");
+	if (e.psk.some((t, n) => e.psk.some((e, r) => U(F(Do)(t.proposal.psk.preSharedKeyId), F(Do)(e.proposal.psk.preSharedKeyId)) && n !== r))) return new O("Commit cannot contain PreSharedKey proposals that reference the same PreSharedKeyID");
 	if (e.group_context_extensions.length > 1) return new O("Commit cannot contain multiple GroupContextExtensions proposals");
-	let o = Ju(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
+	let o = Yu(e.group_context_extensions), s = o.find((e) => e.extensionType === "required_capabilities");
 	if (s !== void 0) {
-		let t = Fu(s.extensionData, 0);
+		let t = Iu(s.extensionData, 0);
 		if (t === void 0) return new qn("Could not decode required_capabilities");
-		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Zu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
-		if (!e.add.every((e) => Zu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
+		if (!a.filter((e) => e !== void 0 && e.nodeType === "leaf").every((e) => Qu(t[0], e.leaf.capabilities))) return new O("Not all members support required capabilities");
+		if (!e.add.every((e) => Qu(t[0], e.proposal.add.keyPackage.leafNode.capabilities))) return new O("Commit contains add proposals of member without required capabilities");
 	}
-	return await Xu(o, i);
+	return await Zu(o, i);
 }
-async function Xu(e, t) {
+async function Zu(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders");
 	for (let e of n) {
-		let n = Uu(e.extensionData, 0);
+		let n = Wu(e.extensionData, 0);
 		if (n === void 0) return new qn("Could not decode external_senders");
 		if (!await t.validateCredential(n[0].credential, n[0].signaturePublicKey)) return new O("Could not validate external credential");
 	}
 }
-function Zu(e, t) {
+function Qu(e, t) {
 	return e.credentialTypes.every((e) => t.credentials.includes(e)) && e.extensionTypes.every((e) => t.extensions.includes(e)) && e.proposalTypes.every((e) => t.proposals.includes(e));
 }
-async function Qu(e, t, n, r, i, a) {
+async function $u(e, t, n, r, i, a) {
 	let o = /* @__PURE__ */ new Set(), s = /* @__PURE__ */ new Set(), c = /* @__PURE__ */ new Set();
 	for (let [i, l] of e.entries()) {
 		let u = G(i);
 		if (l?.nodeType === "leaf") {
-			if (!js(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (!Ms(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let e = Rn(l.leaf.hpkePublicKey);
 			if (o.has(e)) return new O("hpke keys not unique");
 			o.add(e);
 			let i = Rn(l.leaf.signaturePublicKey);
 			if (s.has(i)) return new O("signature keys not unique");
 			s.add(i), c.add(l.leaf.credential.credentialType);
-			let d = l.leaf.leafNodeSource === "key_package" ? await nd(l.leaf, t, !1, n, r, a.signature) : await $u(l.leaf, Ms(u), t, r, a.signature);
+			let d = l.leaf.leafNodeSource === "key_package" ? await rd(l.leaf, t, !1, n, r, a.signature) : await ed(l.leaf, Ns(u), t, r, a.signature);
 			if (d !== void 0) return d;
 		} else if (l?.nodeType === "parent") {
-			if (js(u)) return new O("Received Ratchet Tree is not structurally sound");
+			if (Ms(u)) return new O("Received Ratchet Tree is not structurally sound");
 			let t = Rn(l.parent.hpkePublicKey);
 			if (o.has(t)) return new O("hpke keys not unique");
 			o.add(t);
 			for (let t of l.parent.unmergedLeaves) {
-				let n = K(t), r = Bs(q(n), J(e.length));
+				let n = K(t), r = Vs(q(n), J(e.length));
 				if (e[q(n)]?.nodeType !== "leaf" || !r.includes(G(i))) return new O("Unmerged leaf did not represent a non-blank descendant leaf node");
 				for (let n of r.slice(0, r.indexOf(G(i)))) {
 					let r = e[n];
@@ -6057,37 +6069,37 @@ async function Qu(e, t, n, r, i, a) {
 	for (let t of e) if (t?.nodeType === "leaf") {
 		for (let e of c) if (!t.leaf.capabilities.credentials.includes(e)) return new O("LeafNode has credential that is not supported by member of the group");
 	}
-	if (!await bc(e, a.hash)) return new Yn("Unable to verify parent hash");
-	if (!U(i, await gc(e, a.hash))) return new O("Unable to verify tree hash");
+	if (!await xc(e, a.hash)) return new Yn("Unable to verify parent hash");
+	if (!U(i, await _c(e, a.hash))) return new O("Unable to verify tree hash");
 }
-async function $u(e, t, n, r, i) {
-	if (!await no(e, n.groupId, t, i)) return new Yn("Could not verify leaf node signature");
-	let a = await td(e, n, r);
+async function ed(e, t, n, r, i) {
+	if (!await ro(e, n.groupId, t, i)) return new Yn("Could not verify leaf node signature");
+	let a = await nd(e, n, r);
 	if (a !== void 0) return a;
 }
-function ed(e) {
+function td(e) {
 	if (e !== void 0) throw e;
 }
-async function td(e, t, n) {
+async function nd(e, t, n) {
 	if (!await n.validateCredential(e.credential, e.signaturePublicKey)) return new O("Could not validate credential");
 	let r = t.extensions.find((e) => e.extensionType === "required_capabilities");
 	if (r !== void 0) {
-		let t = Fu(r.extensionData, 0);
+		let t = Iu(r.extensionData, 0);
 		if (t === void 0) return new qn("Could not decode required_capabilities");
-		if (!Zu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
+		if (!Qu(t[0], e.capabilities)) return new O("LeafNode does not support required capabilities");
 	}
-	if (!oa(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
+	if (!sa(e.extensions, e.capabilities)) return new O("LeafNode contains extension not listed in capabilities");
 }
-async function nd(e, t, n, r, i, a) {
-	if (!await ro(e, a)) return new Yn("Could not verify leaf node signature");
+async function rd(e, t, n, r, i, a) {
+	if (!await io(e, a)) return new Yn("Could not verify leaf node signature");
 	if ((n || r.validateLifetimeOnReceive) && e.leafNodeSource === "key_package") {
 		let t = BigInt(Math.floor(Date.now() / 1e3));
 		if (e.lifetime.notBefore > t || e.lifetime.notAfter < t) return new O("Current time not within Lifetime");
 	}
-	let o = await td(e, t, i);
+	let o = await nd(e, t, i);
 	if (o !== void 0) return o;
 }
-async function rd(e, t, n) {
+async function id(e, t, n) {
 	let r = /* @__PURE__ */ new Set(), i = /* @__PURE__ */ new Set();
 	for (let [a, o] of e.entries()) if (o?.nodeType === "leaf") {
 		if (!o.leaf.capabilities.credentials.includes(t.credential.credentialType)) return new O("LeafNode has credential that is not supported by member of the group");
@@ -6095,7 +6107,7 @@ async function rd(e, t, n) {
 		if (r.has(e)) return new O("hpke keys not unique");
 		r.add(e);
 		let s = Rn(o.leaf.signaturePublicKey);
-		if (i.has(s) && n !== Ms(G(a))) return new O("signature keys not unique");
+		if (i.has(s) && n !== Ns(G(a))) return new O("signature keys not unique");
 		i.add(s);
 	} else if (o?.nodeType === "parent") {
 		let e = Rn(o.parent.hpkePublicKey);
@@ -6103,29 +6115,29 @@ async function rd(e, t, n) {
 		r.add(e);
 	}
 }
-async function id(e, t, n, r, i, a, o) {
+async function ad(e, t, n, r, i, a, o) {
 	if (e.cipherSuite !== t.cipherSuite) return new O("Invalid CipherSuite");
 	if (e.version !== t.version) return new O("Invalid mls version");
-	let s = await rd(n, e.leafNode);
+	let s = await id(n, e.leafNode);
 	if (s !== void 0) return s;
-	let c = await nd(e.leafNode, t, r, i, a, o);
+	let c = await rd(e.leafNode, t, r, i, a, o);
 	if (c !== void 0) return c;
-	if (!await lo(e, o)) return new Yn("Invalid keypackage signature");
+	if (!await uo(e, o)) return new Yn("Invalid keypackage signature");
 	if (U(e.initKey, e.leafNode.hpkePublicKey)) return new O("Cannot have identicial init and encryption keys");
 }
-function ad(e, t, n) {
+function od(e, t, n) {
 	if (e.length !== 1) return new O("Reinit proposal needs to be commited by itself");
-	if (da[t.version] < da[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
+	if (fa[t.version] < fa[n.version]) return new O("A ReInit proposal cannot use a version less than the version for the current group");
 }
-function od(e) {
+function sd(e) {
 	if (e.external_init.length > 1) return new O("Cannot contain more than one external_init proposal");
 	if (e.remove.length > 1) return new O("Cannot contain more than one remove proposal");
 	if (e.add.length > 0 || e.group_context_extensions.length > 0 || e.reinit.length > 0 || e.update.length > 0) return new O("Invalid proposals");
 }
-function sd(e, t) {
+function cd(e, t) {
 	if (t[q(K(e.removed))] === void 0) return new O("Tried to remove empty leaf node");
 }
-async function cd(e, t, n, r, i, a) {
+async function ld(e, t, n, r, i, a) {
 	let o = t.reduce((t, r) => {
 		if (r.proposalOrRefType === "proposal") return [...t, {
 			proposal: r.proposal,
@@ -6141,10 +6153,10 @@ async function cd(e, t, n, r, i, a) {
 			...e,
 			[t.proposal.proposalType]: [...n, t]
 		};
-	}, qu), c = new Uint8Array(a.kdf.size);
+	}, Ju), c = new Uint8Array(a.kdf.size);
 	if (s.external_init.length > 0) {
-		ed(od(s));
-		let t = s.remove.reduce((e, { proposal: t }) => nc(e, K(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Nu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
+		td(sd(s));
+		let t = s.remove.reduce((e, { proposal: t }) => rc(e, K(t.remove.removed)), e.ratchetTree), n = new Uint8Array(a.kdf.size), [i, c] = await Pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, n), l = s.external_init.at(0), u = await a.hpke.deriveKeyPair(e.keySchedule.externalSecret);
 		return {
 			needsUpdatePath: !0,
 			tree: t,
@@ -6152,8 +6164,8 @@ async function cd(e, t, n, r, i, a) {
 			pskIds: c,
 			additionalResult: {
 				kind: "externalCommit",
-				externalInitSecret: await md(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
-				newMemberLeafIndex: Ms(Qs(t))
+				externalInitSecret: await hd(await a.hpke.exportPrivateKey(u.privateKey), l.proposal.externalInit.kemOutput, a),
+				newMemberLeafIndex: Ns($s(t))
 			},
 			selfRemoved: !1,
 			allProposals: o
@@ -6162,7 +6174,7 @@ async function cd(e, t, n, r, i, a) {
 	{
 		if (s.reinit.length > 0) {
 			let t = s.reinit.at(0).proposal.reinit;
-			return ed(ad(o, t, e.groupContext)), {
+			return td(od(o, t, e.groupContext)), {
 				tree: e.ratchetTree,
 				pskSecret: c,
 				pskIds: [],
@@ -6175,8 +6187,8 @@ async function cd(e, t, n, r, i, a) {
 				allProposals: o
 			};
 		}
-		ed(await Yu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
-		let t = Ju(s.group_context_extensions), [l, u] = await hd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Nu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[q(K(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
+		td(await Xu(s, n, e.groupContext, e.clientConfig.keyPackageEqualityConfig, e.clientConfig.authService, e.ratchetTree));
+		let t = Yu(s.group_context_extensions), [l, u] = await gd(e.ratchetTree, s, e.groupContext, i, e.clientConfig.authService, e.clientConfig.lifetimeConfig, a.signature), [d, f] = await Pu(s.psk.map((e) => e.proposal.psk.preSharedKeyId), r, a, c), p = l[q(K(e.privatePath.leafIndex))] === void 0, m = o.length === 0 || Object.values(s.update).length > 0 || Object.values(s.remove).length > 0;
 		return {
 			tree: l,
 			pskSecret: d,
@@ -6192,14 +6204,14 @@ async function cd(e, t, n, r, i, a) {
 		};
 	}
 }
-function ld(e, t) {
+function ud(e, t) {
 	return { findPsk(n) {
 		if (n.psktype === "external") return t[Rn(n.pskId)];
 		if (e !== void 0 && U(n.pskGroupId, e.groupContext.groupId)) return n.pskEpoch === e.groupContext.epoch ? e.keySchedule.resumptionPsk : e.historicalReceiverData.get(n.pskEpoch)?.resumptionPsk;
 	} };
 }
-async function ud(e, t, n, r, i, a, o) {
-	let s = await lu(await uu(e.confirmedTranscriptHash, a, o), {
+async function dd(e, t, n, r, i, a, o) {
+	let s = await uu(await du(e.confirmedTranscriptHash, a, o), {
 		wireformat: t,
 		content: n,
 		signature: r
@@ -6211,13 +6223,13 @@ async function ud(e, t, n, r, i, a, o) {
 		confirmedTranscriptHash: s
 	};
 }
-async function dd(e, t, n, r, i, a, o, s = Hu) {
-	return (await fd(e, t, n, r, i, a, o, s))[0];
+async function fd(e, t, n, r, i, a, o, s = Uu) {
+	return (await pd(e, t, n, r, i, a, o, s))[0];
 }
-async function fd(e, t, n, r, i, a, o, s = Hu) {
-	let c = await uo(t, i.hash), l = await Su(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
+async function pd(e, t, n, r, i, a, o, s = Uu) {
+	let c = await fo(t, i.hash), l = await Cu(await i.hpke.importPrivateKey(n.initPrivateKey), c, e, i.hpke);
 	if (l === void 0) throw new qn("Could not decode group secrets");
-	let u = new Uint8Array(i.kdf.size), [d, f] = await Nu(l.psks, r, i, u), p = await bu(e, l.joinerSecret, d, i);
+	let u = new Uint8Array(i.kdf.size), [d, f] = await Pu(l.psks, r, i, u), p = await xu(e, l.joinerSecret, d, i);
 	if (p === void 0) throw new qn("Could not decode group info");
 	let m = f.find((e) => e.psktype === "resumption");
 	if (m !== void 0) {
@@ -6230,27 +6242,27 @@ async function fd(e, t, n, r, i, a, o, s = Hu) {
 			if (!U(o.groupActiveState.reinit.groupId, p.groupContext.groupId)) throw new O("new groupId mismatch");
 			if (o.groupActiveState.reinit.version !== p.groupContext.version) throw new O("Version mismatch");
 			if (o.groupActiveState.reinit.cipherSuite !== p.groupContext.cipherSuite) throw new O("Ciphersuite mismatch");
-			if (!aa(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
+			if (!oa(o.groupActiveState.reinit.extensions, p.groupContext.extensions)) throw new O("Extensions mismatch");
 		}
 	}
-	if (!oa(p.groupContext.extensions, t.leafNode.capabilities)) throw new Jn("client does not support every extension in the GroupContext");
-	let h = Pl(p) ?? a;
+	if (!sa(p.groupContext.extensions, t.leafNode.capabilities)) throw new Jn("client does not support every extension in the GroupContext");
+	let h = Fl(p) ?? a;
 	if (h === void 0) throw new Jn("No RatchetTree passed and no ratchet_tree extension");
 	let g = h[q(K(p.signer))];
 	if (g === void 0) throw new O("Could not find signer leafNode");
 	if (g.nodeType === "parent") throw new O("Expected non blank leaf node");
 	if (!await s.authService.validateCredential(g.leaf.credential, g.leaf.signaturePublicKey)) throw new O("Could not validate credential");
-	if (!await Il(p, g.leaf.signaturePublicKey, i.signature)) throw new Yn("Could not verify groupInfo signature");
+	if (!await Ll(p, g.leaf.signaturePublicKey, i.signature)) throw new Yn("Could not verify groupInfo signature");
 	if (p.groupContext.cipherSuite !== t.cipherSuite) throw new O("cipher suite in the GroupInfo does not match the cipher_suite in the KeyPackage");
-	ed(await Qu(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
-	let ee = uc(h, t.leafNode);
+	td(await $u(h, p.groupContext, s.lifetimeConfig, s.authService, p.groupContext.treeHash, i));
+	let ee = dc(h, t.leafNode);
 	if (ee === void 0) throw new O("Could not find own leaf when processing welcome");
 	let te = {
 		leafIndex: ee,
 		privateKeys: { [q(ee)]: n.hpkePrivateKey }
-	}, ne = Ic(h, ee, K(p.signer)), re = l.pathSecret === void 0 ? te : Eu(await Ou(await Tu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Bl(l.joinerSecret, d, p.groupContext, i.kdf);
-	if (!await Ll(p, l.joinerSecret, d, i)) throw new Yn("Could not verify confirmation tag");
-	let oe = await Zl(J(h.length), ae, i.kdf);
+	}, ne = Lc(h, ee, K(p.signer)), re = l.pathSecret === void 0 ? te : Du(await ku(await Eu(h, ne, l.pathSecret, i.kdf), ee, i), te), [ie, ae] = await Vl(l.joinerSecret, d, p.groupContext, i.kdf);
+	if (!await Rl(p, l.joinerSecret, d, i)) throw new Yn("Could not verify confirmation tag");
+	let oe = await Ql(J(h.length), ae, i.kdf);
 	return Vn(ae), Vn(l.joinerSecret), [{
 		groupContext: p.groupContext,
 		ratchetTree: h,
@@ -6265,7 +6277,7 @@ async function fd(e, t, n, r, i, a, o, s = Hu) {
 		clientConfig: s
 	}, p.extensions];
 }
-async function pd(e, t, n, r, i, a = Hu) {
+async function md(e, t, n, r, i, a = Uu) {
 	let o = [{
 		nodeType: "leaf",
 		leaf: t.leafNode
@@ -6276,13 +6288,13 @@ async function pd(e, t, n, r, i, a = Hu) {
 		version: "mls10",
 		cipherSuite: i.name,
 		epoch: 0n,
-		treeHash: await gc(o, i.hash),
+		treeHash: await _c(o, i.hash),
 		groupId: e,
 		extensions: r,
 		confirmedTranscriptHash: c
 	};
-	ed(await Xu(r, a.authService));
-	let u = i.rng.randomBytes(i.kdf.size), d = await Vl(u, i.kdf), f = await Sl(d.confirmationKey, c, i.hash), p = await Zl(1, await W(u, "encryption", i.kdf), i.kdf);
+	td(await Zu(r, a.authService));
+	let u = i.rng.randomBytes(i.kdf.size), d = await Hl(u, i.kdf), f = await Cl(d.confirmationKey, c, i.hash), p = await Ql(1, await W(u, "encryption", i.kdf), i.kdf);
 	return Vn(u), {
 		ratchetTree: o,
 		keySchedule: d,
@@ -6297,50 +6309,50 @@ async function pd(e, t, n, r, i, a = Hu) {
 		clientConfig: a
 	};
 }
-async function md(e, t, n) {
+async function hd(e, t, n) {
 	return n.hpke.importSecret(await n.hpke.importPrivateKey(e), new TextEncoder().encode("MLS 1.0 external init secret"), t, n.kdf.size, /* @__PURE__ */ new Uint8Array());
 }
-async function hd(e, t, n, r, i, a, o) {
+async function gd(e, t, n, r, i, a, o) {
 	let s = await t.update.reduce(async (t, { senderLeafIndex: r, proposal: a }) => {
 		if (r === void 0) throw new k("No sender index found for update proposal");
-		return ed(await $u(a.update.leafNode, r, n, i, o)), ed(await rd(e, a.update.leafNode, r)), tc(await t, a.update.leafNode, K(r));
-	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (ed(sd(n.remove, e)), nc(t, K(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
-		ed(await id(s.add.keyPackage, n, e, r, a, i, o));
-		let [c, l] = await t, [u, d] = ec(c, s.add.keyPackage.leafNode);
-		return [u, [...l, [Ms(d), s.add.keyPackage]]];
+		return td(await ed(a.update.leafNode, r, n, i, o)), td(await id(e, a.update.leafNode, r)), nc(await t, a.update.leafNode, K(r));
+	}, Promise.resolve(e)), c = t.remove.reduce((t, { proposal: n }) => (td(cd(n.remove, e)), rc(t, K(n.remove.removed))), s), [l, u] = await t.add.reduce(async (t, { proposal: s }) => {
+		td(await ad(s.add.keyPackage, n, e, r, a, i, o));
+		let [c, l] = await t, [u, d] = tc(c, s.add.keyPackage.leafNode);
+		return [u, [...l, [Ns(d), s.add.keyPackage]]];
 	}, Promise.resolve([c, []]));
 	return [l, u];
 }
-async function gd(e, t, n, r) {
-	let i = await kl(t, r);
+async function _d(e, t, n, r) {
+	let i = await Al(t, r);
 	return {
 		...e,
-		unappliedProposals: ju(i, e.unappliedProposals, n, Zc(t.content.sender))
+		unappliedProposals: Mu(i, e.unappliedProposals, n, Qc(t.content.sender))
 	};
 }
-function _d(e) {
-	let t = Pu(e.historicalReceiverData, e.groupContext.epoch, {
+function vd(e) {
+	let t = Fu(e.historicalReceiverData, e.groupContext.epoch, {
 		secretTree: e.secretTree,
 		ratchetTree: e.ratchetTree,
 		senderDataSecret: e.keySchedule.senderDataSecret,
 		groupContext: e.groupContext,
 		resumptionPsk: e.keySchedule.resumptionPsk
 	});
-	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? vd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
+	return [...t.keys()].length >= e.clientConfig.keyRetentionConfig.retainKeysForEpochs ? yd(t, e.clientConfig.keyRetentionConfig.retainKeysForEpochs) : [t, []];
 }
-function vd(e, t) {
+function yd(e, t) {
 	let n = [...e.keys()].sort((e, t) => e < t ? -1 : 1), r = n.length - t, i = [], a = /* @__PURE__ */ new Map();
 	for (let [t, o] of n.entries()) {
 		let n = e.get(o);
-		t < r ? i.push(...Yl(n.secretTree)) : a.set(o, n);
+		t < r ? i.push(...Xl(n.secretTree)) : a.set(o, n);
 	}
 	return [new Map(n.slice(-t).map((t) => [t, e.get(t)])), []];
 }
 // node_modules/ts-mls/dist/src/privateMessage.js
-var yd = L([
+var bd = L([
 	z,
-	Ai,
-	Vc,
+	ji,
+	Hc,
 	z,
 	z,
 	z
@@ -6351,10 +6363,10 @@ var yd = L([
 	e.authenticatedData,
 	e.encryptedSenderData,
 	e.ciphertext
-]), bd = M([
+]), xd = M([
 	B,
-	ji,
-	Hc,
+	Mi,
+	Uc,
 	B,
 	B,
 	B
@@ -6365,10 +6377,10 @@ var yd = L([
 	authenticatedData: r,
 	encryptedSenderData: i,
 	ciphertext: a
-})), xd = L([
+})), Sd = L([
 	z,
-	Ai,
-	Vc,
+	ji,
+	Hc,
 	z
 ], (e) => [
 	e.groupId,
@@ -6376,39 +6388,39 @@ var yd = L([
 	e.contentType,
 	e.authenticatedData
 ]);
-function Sd(e) {
+function Cd(e) {
 	return (t) => {
 		switch (t.contentType) {
-			case "application": return Td(L([z, _l], (e) => [e.applicationData, e.auth]), e)(t);
-			case "proposal": return Td(L([ts, _l], (e) => [e.proposal, e.auth]), e)(t);
-			case "commit": return Td(L([Rc, _l], (e) => [e.commit, e.auth]), e)(t);
+			case "application": return Ed(L([z, vl], (e) => [e.applicationData, e.auth]), e)(t);
+			case "proposal": return Ed(L([ns, vl], (e) => [e.proposal, e.auth]), e)(t);
+			case "commit": return Ed(L([zc, vl], (e) => [e.commit, e.auth]), e)(t);
 		}
 	};
 }
-function Cd(e) {
-	return F(Sd(e));
+function wd(e) {
+	return F(Cd(e));
 }
-async function wd(e, t, n, r, i) {
-	let a = await tl(i, e, r), o = await nl(i, e, r);
-	return await i.hpke.encryptAead(a, o, F($c)(n), F(Qc)(t));
+async function Td(e, t, n, r, i) {
+	let a = await nl(i, e, r), o = await rl(i, e, r);
+	return await i.hpke.encryptAead(a, o, F(el)(n), F($c)(t));
 }
-function Td(e, t) {
+function Ed(e, t) {
 	return (n) => {
 		let [r, i] = e(n);
-		return [r + Vu(r, t), (e, t) => {
+		return [r + Hu(r, t), (e, t) => {
 			i(e, t);
 		}];
 	};
 }
 // node_modules/ts-mls/dist/src/messageProtection.js
-async function Ed(e, t, n, r, i, a, o, s) {
+async function Dd(e, t, n, r, i, a, o, s) {
 	if (r[q(K(a))] === void 0) throw new k("Bad node index for secret tree");
-	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await nu(r, q(K(a)), i.contentType, s), m = {
+	let { newTree: c, generation: l, reuseGuard: u, nonce: d, key: f, consumed: p } = await ru(r, q(K(a)), i.contentType, s), m = {
 		groupId: n.groupId,
 		epoch: n.epoch,
 		contentType: i.contentType,
 		authenticatedData: t
-	}, h = await s.hpke.encryptAead(f, d, F(xd)(m), Cd(o)(i)), g = await wd(e, {
+	}, h = await s.hpke.encryptAead(f, d, F(Sd)(m), wd(o)(i)), g = await Td(e, {
 		leafIndex: a,
 		generation: l,
 		reuseGuard: u
@@ -6431,15 +6443,15 @@ async function Ed(e, t, n, r, i, a, o, s) {
 	};
 }
 // node_modules/ts-mls/dist/src/publicMessage.js
-var Dd = (e) => {
+var Od = (e) => {
 	switch (e.senderType) {
 		case "member": return z(e.membershipTag);
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return wi;
+		case "new_member_commit": return Ti;
 	}
 };
-function Od(e) {
+function kd(e) {
 	switch (e) {
 		case "member": return j(B, (t) => ({
 			senderType: e,
@@ -6447,27 +6459,27 @@ function Od(e) {
 		}));
 		case "external":
 		case "new_member_proposal":
-		case "new_member_commit": return xi({ senderType: e });
+		case "new_member_commit": return Si({ senderType: e });
 	}
 }
-var kd = L([
-	fl,
-	_l,
-	Dd
+var Ad = L([
+	pl,
+	vl,
+	Od
 ], (e) => [
 	e.content,
 	e.auth,
 	e
-]), Ad = P(pl, (e) => M([yl(e.contentType), Od(e.sender.senderType)], (t, n) => ({
+]), jd = P(ml, (e) => M([bl(e.contentType), kd(e.sender.senderType)], (t, n) => ({
 	...n,
 	content: e,
 	auth: t
 })));
-function jd(e, t, n) {
+function Md(e, t, n) {
 	switch (n.sender.senderType) {
-		case "member": return dc(e, K(n.sender.leafIndex));
+		case "member": return fc(e, K(n.sender.leafIndex));
 		case "external": {
-			let e = Md(t.extensions, n.sender.senderIndex);
+			let e = Nd(t.extensions, n.sender.senderIndex);
 			if (e === void 0) throw new O("Received external but no external_sender extension");
 			return e.signaturePublicKey;
 		}
@@ -6481,20 +6493,20 @@ function jd(e, t, n) {
 			return n.commit.path.leafNode.signaturePublicKey;
 	}
 }
-function Md(e, t) {
+function Nd(e, t) {
 	let n = e.filter((e) => e.extensionType === "external_senders")[t];
 	if (n !== void 0) {
-		let e = Uu(n.extensionData, 0);
+		let e = Wu(n.extensionData, 0);
 		if (e === void 0) throw new qn("Could not decode ExternalSender");
 		return e[0];
 	}
 }
 // node_modules/ts-mls/dist/src/messageProtectionPublic.js
-async function Nd(e, t, n, r) {
+async function Pd(e, t, n, r) {
 	if (n.content.contentType === "application") throw new Jn("Can't make an application message public");
 	if (n.content.sender.senderType == "member") {
-		let i = await Dl(e, {
-			contentTbs: dl(n.content, "mls_public_message", t),
+		let i = await Ol(e, {
+			contentTbs: fl(n.content, "mls_public_message", t),
 			auth: n.auth
 		}, r.hash);
 		return {
@@ -6510,13 +6522,13 @@ async function Nd(e, t, n, r) {
 		senderType: n.content.sender.senderType
 	};
 }
-async function Pd(e, t, n, r, i, a) {
+async function Fd(e, t, n, r, i, a) {
 	if (r.content.contentType === "application") throw new Jn("Can't make an application message public");
-	if (r.senderType === "member" && !await Ol(e, {
-		contentTbs: dl(r.content, "mls_public_message", t),
+	if (r.senderType === "member" && !await kl(e, {
+		contentTbs: fl(r.content, "mls_public_message", t),
 		auth: r.auth
 	}, r.membershipTag, i.hash)) throw new Yn("Could not verify membership");
-	if (!await bl(a === void 0 ? jd(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Yn("Signature invalid");
+	if (!await xl(a === void 0 ? Md(n, t, r.content) : a, "mls_public_message", r.content, r.auth, t, i.signature)) throw new Yn("Signature invalid");
 	return {
 		wireformat: "mls_public_message",
 		content: r.content,
@@ -6524,12 +6536,12 @@ async function Pd(e, t, n, r, i, a) {
 	};
 }
 // node_modules/ts-mls/dist/src/createCommit.js
-async function Fd(e, t) {
-	let { state: n, pskIndex: r = ld(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
-	Ku(n);
-	let u = a ? "mls_public_message" : "mls_private_message", d = Id(n, o), f = await cd(n, d, K(n.privatePath.leafIndex), r, !0, i);
+async function Id(e, t) {
+	let { state: n, pskIndex: r = ud(n, {}), cipherSuite: i } = e, { wireAsPublicMessage: a = !1, extraProposals: o = [], ratchetTreeExtension: s = !1, authenticatedData: c = /* @__PURE__ */ new Uint8Array(), groupInfoExtensions: l = [] } = t ?? {};
+	qu(n);
+	let u = a ? "mls_public_message" : "mls_private_message", d = Ld(n, o), f = await ld(n, d, K(n.privatePath.leafIndex), r, !0, i);
 	if (f.additionalResult.kind === "externalCommit") throw new Jn("Cannot create externalCommit as a member");
-	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => q(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await Ac(f.tree, K(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
+	let p = f.additionalResult.kind === "reinit" ? f.additionalResult.reinit : void 0, m = f.additionalResult.kind === "memberCommit" ? f.additionalResult.addedLeafNodes.map(([e]) => q(e)) : [], [h, g, ee, te] = f.needsUpdatePath ? await jc(f.tree, K(n.privatePath.leafIndex), n.groupContext, n.signaturePrivateKey, i, m) : [
 		f.tree,
 		void 0,
 		[],
@@ -6537,23 +6549,23 @@ async function Fd(e, t) {
 	], ne = f.additionalResult.kind === "memberCommit" && f.additionalResult.extensions.length > 0 ? f.additionalResult.extensions : n.groupContext.extensions, re = {
 		...n.groupContext,
 		extensions: ne
-	}, ie = Eu(te === void 0 ? n.privatePath : Du(n.privatePath, await i.hpke.exportPrivateKey(te)), await Ou(Cu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await wu(h, G(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await wl(n.groupContext, u, {
+	}, ie = Du(te === void 0 ? n.privatePath : Ou(n.privatePath, await i.hpke.exportPrivateKey(te)), await ku(wu(ee), n.privatePath.leafIndex, i)), ae = ee.at(-1), oe = ae === void 0 ? g ? i.rng.randomBytes(i.kdf.size) : new Uint8Array(i.kdf.size) : await Tu(h, G(ae.nodeIndex), ae.secret, i.kdf), { signature: se, framedContent: ce } = await Tl(n.groupContext, u, {
 		proposals: d,
 		path: g
 	}, {
 		senderType: "member",
 		leafIndex: n.privatePath.leafIndex
-	}, c, n.signaturePrivateKey, i.signature), le = await ud(re, u, ce, se, await gc(h, i.hash), n.confirmationTag, i.hash), ue = await Hl(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await Sl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Vd(a, n, c, ce, {
+	}, c, n.signaturePrivateKey, i.signature), le = await dd(re, u, ce, se, await _c(h, i.hash), n.confirmationTag, i.hash), ue = await Ul(n.keySchedule.initSecret, oe, le, f.pskSecret, i.kdf), de = await Cl(ue.keySchedule.confirmationKey, le.confirmedTranscriptHash, i.hash), [fe, pe, me] = await Hd(a, n, c, ce, {
 		contentType: ce.contentType,
 		signature: se,
 		confirmationTag: de
-	}, i), he = await Ld(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
+	}, i), he = await Rd(s, le, de, n, h, i, ue, f, ee, l), ge = f.selfRemoved ? { kind: "removedFromGroup" } : p === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: p
-	}, [_e, ve] = _d(n), ye = {
+	}, [_e, ve] = vd(n), ye = {
 		groupContext: le,
 		ratchetTree: h,
-		secretTree: await Zl(J(h.length), ue.encryptionSecret, i.kdf),
+		secretTree: await Ql(J(h.length), ue.encryptionSecret, i.kdf),
 		keySchedule: ue.keySchedule,
 		privatePath: ie,
 		unappliedProposals: {},
@@ -6574,7 +6586,7 @@ async function Fd(e, t) {
 		]
 	};
 }
-function Id(e, t) {
+function Ld(e, t) {
 	let n = Object.keys(e.unappliedProposals).map((e) => ({
 		proposalOrRefType: "reference",
 		reference: zn(e)
@@ -6584,44 +6596,44 @@ function Id(e, t) {
 	}));
 	return [...n, ...r];
 }
-async function Ld(e, t, n, r, i, a, o, s, c, l) {
-	let u = await yu(e ? await Bd(t, n, r, i, l, a) : await zd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => Rd(i, e, r, c, a, t, u, o, s))) : [];
+async function Rd(e, t, n, r, i, a, o, s, c, l) {
+	let u = await bu(e ? await Vd(t, n, r, i, l, a) : await Bd(t, n, r, l, a), o.welcomeSecret, a), d = s.additionalResult.kind === "memberCommit" ? await Promise.all(s.additionalResult.addedLeafNodes.map(([e, t]) => zd(i, e, r, c, a, t, u, o, s))) : [];
 	return d.length > 0 ? {
 		cipherSuite: t.cipherSuite,
 		secrets: d,
 		encryptedGroupInfo: u
 	} : void 0;
 }
-async function Rd(e, t, n, r, i, a, o, s, c) {
-	let l = Ic(e, t, K(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await xu(await i.hpke.importPublicKey(a.initKey), o, {
+async function zd(e, t, n, r, i, a, o, s, c) {
+	let l = Lc(e, t, K(n.privatePath.leafIndex)), u = r.find((e) => e.nodeIndex === l), d = await Su(await i.hpke.importPublicKey(a.initKey), o, {
 		joinerSecret: s.joinerSecret,
 		pathSecret: u?.secret,
 		psks: c.pskIds
 	}, i.hpke);
 	return {
-		newMember: await uo(a, i.hash),
+		newMember: await fo(a, i.hash),
 		encryptedGroupSecrets: {
 			kemOutput: d.enc,
 			ciphertext: d.ct
 		}
 	};
 }
-async function zd(e, t, n, r, i) {
-	return Fl({
+async function Bd(e, t, n, r, i) {
+	return Il({
 		groupContext: e,
 		extensions: r,
 		confirmationTag: t,
 		signer: n.privatePath.leafIndex
 	}, n.signaturePrivateKey, i.signature);
 }
-async function Bd(e, t, n, r, i, a) {
-	let o = F(Ys)(r);
-	return await zd(e, t, n, [...i, {
+async function Vd(e, t, n, r, i, a) {
+	let o = F(Xs)(r);
+	return await Bd(e, t, n, [...i, {
 		extensionType: "ratchet_tree",
 		extensionData: o
 	}], a);
 }
-async function Vd(e, t, n, r, i, a) {
+async function Hd(e, t, n, r, i, a) {
 	let o = {
 		wireformat: e ? "mls_public_message" : "mls_private_message",
 		content: r,
@@ -6631,13 +6643,13 @@ async function Vd(e, t, n, r, i, a) {
 		{
 			version: "mls10",
 			wireformat: "mls_public_message",
-			publicMessage: await Nd(t.keySchedule.membershipKey, t.groupContext, o, a)
+			publicMessage: await Pd(t.keySchedule.membershipKey, t.groupContext, o, a)
 		},
 		t.secretTree,
 		[]
 	];
 	{
-		let e = await Ed(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
+		let e = await Dd(t.keySchedule.senderDataSecret, n, t.groupContext, t.secretTree, {
 			...r,
 			auth: i
 		}, t.privatePath.leafIndex, t.clientConfig.paddingConfig, a);
@@ -6652,67 +6664,67 @@ async function Vd(e, t, n, r, i, a) {
 		];
 	}
 }
-async function Hd(e, t, n, r, i, a, o) {
-	let { nodeIndex: s, resolution: c, updateNode: l } = Lc(e, K(t.leafIndex), n, i);
-	for (let [e, n] of Ud(c, a).entries()) if (t.privateKeys[n] !== void 0) {
+async function Ud(e, t, n, r, i, a, o) {
+	let { nodeIndex: s, resolution: c, updateNode: l } = Rc(e, K(t.leafIndex), n, i);
+	for (let [e, n] of Wd(c, a).entries()) if (t.privateKeys[n] !== void 0) {
 		let i = await o.hpke.importPrivateKey(t.privateKeys[n]), a = l.encryptedPathSecret[e];
 		return {
 			nodeIndex: s,
-			pathSecret: await ys(i, "UpdatePathNode", F(bs)(r), a.kemOutput, a.ciphertext, o.hpke)
+			pathSecret: await bs(i, "UpdatePathNode", F(xs)(r), a.kemOutput, a.ciphertext, o.hpke)
 		};
 	}
 	throw new k("No overlap between provided private keys and update path");
 }
-function Ud(e, t) {
+function Wd(e, t) {
 	let n = new Set(t);
 	return e.filter((e) => !n.has(e));
 }
 // node_modules/ts-mls/dist/src/message.js
-var Wd = L([Wc, kd], (e) => [e.wireformat, e.publicMessage]), Gd = L([Wc, hu], (e) => [e.wireformat, e.welcome]), Kd = L([Wc, yd], (e) => [e.wireformat, e.privateMessage]), qd = L([Wc, Ml], (e) => [e.wireformat, e.groupInfo]), Jd = L([Wc, oo], (e) => [e.wireformat, e.keyPackage]), Yd = (e) => {
+var Gd = L([Gc, Ad], (e) => [e.wireformat, e.publicMessage]), Kd = L([Gc, gu], (e) => [e.wireformat, e.welcome]), qd = L([Gc, bd], (e) => [e.wireformat, e.privateMessage]), Jd = L([Gc, Nl], (e) => [e.wireformat, e.groupInfo]), Yd = L([Gc, so], (e) => [e.wireformat, e.keyPackage]), Xd = (e) => {
 	switch (e.wireformat) {
-		case "mls_public_message": return Wd(e);
-		case "mls_welcome": return Gd(e);
-		case "mls_private_message": return Kd(e);
-		case "mls_group_info": return qd(e);
-		case "mls_key_package": return Jd(e);
+		case "mls_public_message": return Gd(e);
+		case "mls_welcome": return Kd(e);
+		case "mls_private_message": return qd(e);
+		case "mls_group_info": return Jd(e);
+		case "mls_key_package": return Yd(e);
 	}
-}, Xd = P(Gc, (e) => {
+}, Zd = P(Kc, (e) => {
 	switch (e) {
-		case "mls_public_message": return j(Ad, (t) => ({
+		case "mls_public_message": return j(jd, (t) => ({
 			wireformat: e,
 			publicMessage: t
 		}));
-		case "mls_welcome": return j(gu, (t) => ({
+		case "mls_welcome": return j(_u, (t) => ({
 			wireformat: e,
 			welcome: t
 		}));
-		case "mls_private_message": return j(bd, (t) => ({
+		case "mls_private_message": return j(xd, (t) => ({
 			wireformat: e,
 			privateMessage: t
 		}));
-		case "mls_group_info": return j(Nl, (t) => ({
+		case "mls_group_info": return j(Pl, (t) => ({
 			wireformat: e,
 			groupInfo: t
 		}));
-		case "mls_key_package": return j(so, (t) => ({
+		case "mls_key_package": return j(co, (t) => ({
 			wireformat: e,
 			keyPackage: t
 		}));
 	}
-}), Zd = F(L([fa, Yd], (e) => [e.version, e])), Qd = M([pa, Xd], (e, t) => ({
+}), Qd = F(L([pa, Xd], (e) => [e.version, e])), $d = M([ma, Zd], (e, t) => ({
 	...t,
 	version: e
-})), $d = () => "accept";
+})), ef = () => "accept";
 // node_modules/ts-mls/dist/src/processMessages.js
-async function ef(e, t, n, r, i = $d) {
+async function tf(e, t, n, r, i = ef) {
 	if (t.content.epoch < e.groupContext.epoch) throw new O("Cannot process message, epoch too old");
-	let a = await Pd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
+	let a = await Fd(e.keySchedule.membershipKey, e.groupContext, e.ratchetTree, t, r);
 	if (a.content.contentType === "proposal") {
 		let t = i({
 			kind: "proposal",
 			proposal: {
 				proposal: a.content.proposal,
-				senderLeafIndex: Zc(a.content.sender)
+				senderLeafIndex: Qc(a.content.sender)
 			}
 		});
 		return t === "reject" ? {
@@ -6720,16 +6732,16 @@ async function ef(e, t, n, r, i = $d) {
 			actionTaken: t,
 			consumed: []
 		} : {
-			newState: await gd(e, a, a.content.proposal, r.hash),
+			newState: await _d(e, a, a.content.proposal, r.hash),
 			actionTaken: t,
 			consumed: []
 		};
 	}
-	return tf(e, a, "mls_public_message", n, i, r);
+	return nf(e, a, "mls_public_message", n, i, r);
 }
-async function tf(e, t, n, r, i, a) {
+async function nf(e, t, n, r, i, a) {
 	if (t.content.epoch !== e.groupContext.epoch) throw new O("Could not validate epoch");
-	let o = t.content.sender.senderType === "member" ? K(t.content.sender.leafIndex) : void 0, s = await cd(e, t.content.commit.proposals, o, r, !1, a), c = i({
+	let o = t.content.sender.senderType === "member" ? K(t.content.sender.leafIndex) : void 0, s = await ld(e, t.content.commit.proposals, o, r, !1, a), c = i({
 		kind: "commit",
 		senderLeafIndex: o,
 		proposals: s.allProposals
@@ -6742,7 +6754,7 @@ async function tf(e, t, n, r, i, a) {
 	if (t.content.commit.path !== void 0) {
 		let n = o ?? (s.additionalResult.kind === "externalCommit" ? s.additionalResult.newMemberLeafIndex : void 0);
 		if (n === void 0) throw new O("Cannot verify commit leaf node because no commiter leaf index found");
-		ed(await $u(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), ed(await rd(s.tree, t.content.commit.path.leafNode, n));
+		td(await ed(t.content.commit.path.leafNode, n, e.groupContext, e.clientConfig.authService, a.signature)), td(await id(s.tree, t.content.commit.path.leafNode, n));
 	}
 	if (s.needsUpdatePath && t.content.commit.path === void 0) throw new O("Update path is required");
 	if (s.selfRemoved) return {
@@ -6758,14 +6770,14 @@ async function tf(e, t, n, r, i, a) {
 	let l = s.additionalResult.kind === "memberCommit" && s.additionalResult.extensions.length > 0 ? {
 		...e.groupContext,
 		extensions: s.additionalResult.extensions
-	} : e.groupContext, [u, d, f] = await nf(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => q(K(e[0]))) : [Zs(s.tree) ?? G(s.tree.length + 1)], a.kdf), p = await gc(f, a.hash);
+	} : e.groupContext, [u, d, f] = await rf(t.content.commit.path, t.content.sender, s.tree, a, e, l, s.additionalResult.kind === "memberCommit" ? s.additionalResult.addedLeafNodes.map((e) => q(K(e[0]))) : [Qs(s.tree) ?? G(s.tree.length + 1)], a.kdf), p = await _c(f, a.hash);
 	if (t.auth.contentType !== "commit") throw new O("Received content as commit, but not auth");
-	let m = await ud(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Hl(h, d, m, s.pskSecret, a.kdf);
-	if (!await Cl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Yn("Could not verify confirmation tag");
-	let ee = await Zl(J(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
+	let m = await dd(l, n, t.content, t.auth.signature, p, e.confirmationTag, a.hash), h = s.additionalResult.kind === "externalCommit" ? s.additionalResult.externalInitSecret : e.keySchedule.initSecret, g = await Ul(h, d, m, s.pskSecret, a.kdf);
+	if (!await wl(g.keySchedule.confirmationKey, t.auth.confirmationTag, m.confirmedTranscriptHash, a.hash)) throw new Yn("Could not verify confirmation tag");
+	let ee = await Ql(J(f.length), g.encryptionSecret, a.kdf), te = s.additionalResult.kind === "reinit" ? s.additionalResult.reinit : void 0, ne = s.selfRemoved ? { kind: "removedFromGroup" } : te === void 0 ? { kind: "active" } : {
 		kind: "suspendedPendingReinit",
 		reinit: te
-	}, [re, ie] = _d(e);
+	}, [re, ie] = vd(e);
 	Vn(d), Vn(g.joinerSecret), Vn(g.encryptionSecret);
 	let ae = [...ie, h];
 	return {
@@ -6785,16 +6797,16 @@ async function tf(e, t, n, r, i, a) {
 		consumed: ae
 	};
 }
-async function nf(e, t, n, r, i, a, o, s) {
+async function rf(e, t, n, r, i, a, o, s) {
 	if (e === void 0) return [
 		i.privatePath,
 		new Uint8Array(s.size),
 		n
 	];
 	if (t.senderType === "member") {
-		let s = await Fc(n, K(t.leafIndex), e, r.hash), [c, l] = await rf(s, i, K(t.leafIndex), {
+		let s = await Ic(n, K(t.leafIndex), e, r.hash), [c, l] = await af(s, i, K(t.leafIndex), {
 			...a,
-			treeHash: await gc(s, r.hash),
+			treeHash: await _c(s, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6804,9 +6816,9 @@ async function nf(e, t, n, r, i, a, o, s) {
 		];
 	}
 	{
-		let [t, s] = ec(n, e.leafNode), c = Ms(s), l = await Fc(t, c, e, r.hash, !0), [u, d] = await rf(l, i, c, {
+		let [t, s] = tc(n, e.leafNode), c = Ns(s), l = await Ic(t, c, e, r.hash, !0), [u, d] = await af(l, i, c, {
 			...a,
-			treeHash: await gc(l, r.hash),
+			treeHash: await _c(l, r.hash),
 			epoch: a.epoch + 1n
 		}, e, o, r);
 		return [
@@ -6816,26 +6828,26 @@ async function nf(e, t, n, r, i, a, o, s) {
 		];
 	}
 }
-async function rf(e, t, n, r, i, a, o) {
-	let s = await Hd(e, t.privatePath, n, r, i, a, o), c = await Tu(e, G(s.nodeIndex), s.pathSecret, o.kdf), l = Eu(t.privatePath, await Ou(c, t.privatePath.leafIndex, o)), u = c[Fs(J(e.length))];
+async function af(e, t, n, r, i, a, o) {
+	let s = await Ud(e, t.privatePath, n, r, i, a, o), c = await Eu(e, G(s.nodeIndex), s.pathSecret, o.kdf), l = Du(t.privatePath, await ku(c, t.privatePath.leafIndex, o)), u = c[Is(J(e.length))];
 	if (u === void 0) throw new k("Could not find secret for root");
 	return [l, await W(u, "path", o.kdf)];
 }
 // src/e2ee/tsmls.ts
-var af = (e) => new Uint8Array(Zd(e));
-function of(e, t) {
-	let [n, r] = Qd(e, 0) ?? [];
+var of = (e) => new Uint8Array(Qd(e));
+function sf(e, t) {
+	let [n, r] = $d(e, 0) ?? [];
 	if (n?.wireformat !== t || r !== e.length) throw Error(`mls: malformed ${t}`);
 	return n;
 }
-function sf({ credential: e, capabilities: t, signaturePublicKey: n }) {
+function cf({ credential: e, capabilities: t, signaturePublicKey: n }) {
 	if (e.credentialType !== "basic" || !t.credentials.includes("basic")) throw Error("mls: the credential is not basic");
 	return {
 		credential: e.identity,
 		signatureKey: n
 	};
 }
-var cf = class e {
+var lf = class e {
 	groupId;
 	epoch;
 	ownLeaf;
@@ -6850,14 +6862,14 @@ var cf = class e {
 			historicalReceiverData: /* @__PURE__ */ new Map()
 		}, this.suite = t, this.committer = n, this.groupId = e.groupContext.groupId, this.epoch = Number(e.groupContext.epoch), this.ownLeaf = e.privatePath.leafIndex, this.leaves = e.ratchetTree.flatMap((e, t) => e?.nodeType === "leaf" ? [{
 			index: t / 2,
-			...sf(e.leaf)
+			...cf(e.leaf)
 		}] : []);
 		let r = e.ratchetTree.flatMap((e) => e ? [Ue((e.nodeType === "leaf" ? e.leaf : e.parent).hpkePublicKey)] : []);
 		if (new Set(r).size < r.length) throw Error("mls: two nodes have one encryption key");
 		this.authenticator = e.keySchedule.epochAuthenticator.slice();
 	}
 	async exportSecret(e, t, n) {
-		return await zl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
+		return await Bl(this.state.keySchedule.exporterSecret, e, t, n, this.suite);
 	}
 	async commit(t, n) {
 		let r = [...t.map((e) => ({
@@ -6865,8 +6877,8 @@ var cf = class e {
 			remove: { removed: e }
 		})), ...n.map((e) => ({
 			proposalType: "add",
-			add: { keyPackage: of(e, "mls_key_package").keyPackage }
-		}))], { commit: i, welcome: a, newState: o } = await Fd({
+			add: { keyPackage: sf(e, "mls_key_package").keyPackage }
+		}))], { commit: i, welcome: a, newState: o } = await Id({
 			state: this.state,
 			cipherSuite: this.suite
 		}, {
@@ -6875,8 +6887,8 @@ var cf = class e {
 			ratchetTreeExtension: !0
 		});
 		return {
-			commit: af(i),
-			welcome: a ? af({
+			commit: of(i),
+			welcome: a ? of({
 				version: "mls10",
 				wireformat: "mls_welcome",
 				welcome: a
@@ -6885,11 +6897,11 @@ var cf = class e {
 		};
 	}
 	async process(t) {
-		let { publicMessage: n } = of(t, "mls_public_message"), { content: r } = n;
+		let { publicMessage: n } = sf(t, "mls_public_message"), { content: r } = n;
 		if (r.contentType !== "commit" || r.sender.senderType !== "member") throw Error("mls: not a commit of a member");
 		if (Number(r.epoch) !== this.epoch || !x(r.groupId, this.groupId)) throw Error("mls: the commit is for another epoch");
 		if (!r.commit.proposals.every((e) => e.proposalOrRefType === "proposal" && ["add", "remove"].includes(String(e.proposal.proposalType)))) throw Error("mls: the commit has a proposal other than Add and Remove");
-		let { newState: i } = await ef(this.state, n, Mu, this.suite);
+		let { newState: i } = await tf(this.state, n, Nu, this.suite);
 		if (i.groupActiveState.kind !== "active") throw Error("mls: the commit removes this member");
 		let { leafIndex: a } = r.sender, o = new e(i, this.suite, a), [s, c] = [this, o].map((e) => e.leaves.find((e) => e.index === a));
 		if (!s || !c || !x(s.credential, c.credential) || !x(s.signatureKey, c.signatureKey)) throw Error("mls: the committer changes its identity");
@@ -6899,13 +6911,13 @@ var cf = class e {
 		for (let e of Object.values(this.state.keySchedule)) e.fill(0);
 	}
 };
-async function lf(e, t) {
-	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await lo(e, t.signature)) throw Error("mls: invalid KeyPackage");
+async function uf(e, t) {
+	if (e.cipherSuite !== "MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519" || !await uo(e, t.signature)) throw Error("mls: invalid KeyPackage");
 	let n = /* @__PURE__ */ new Uint8Array();
-	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), sf(e.leafNode);
+	return await t.hpke.seal(await t.hpke.importPublicKey(e.leafNode.hpkePublicKey), n, n), cf(e.leafNode);
 }
-async function uf(e, t, n) {
-	let { publicPackage: r, privatePackage: i } = await fo({
+async function df(e, t, n) {
+	let { publicPackage: r, privatePackage: i } = await po({
 		credentialType: "basic",
 		identity: await n(t.publicKey)
 	}, {
@@ -6914,72 +6926,72 @@ async function uf(e, t, n) {
 		extensions: [],
 		proposals: [],
 		credentials: ["basic"]
-	}, ja, [], t, e);
+	}, Ma, [], t, e);
 	return {
-		keyPackage: af({
+		keyPackage: of({
 			version: "mls10",
 			wireformat: "mls_key_package",
 			keyPackage: r
 		}),
-		createGroup: async (t) => new cf(await pd(t, r, i, [], e), e),
-		join: async (t) => new cf(await dd(of(t, "mls_welcome").welcome, r, i, Mu, e), e),
-		renew: () => uf(e, t, n)
+		createGroup: async (t) => new lf(await md(t, r, i, [], e), e),
+		join: async (t) => new lf(await fd(sf(t, "mls_welcome").welcome, r, i, Nu, e), e),
+		renew: () => df(e, t, n)
 	};
 }
-async function df() {
+async function ff() {
 	let e = await ir();
 	return {
-		newApplicant: async (t) => uf(e, await e.signature.keygen(), t),
-		inspect: async (t) => lf(of(t, "mls_key_package").keyPackage, e)
+		newApplicant: async (t) => df(e, await e.signature.keygen(), t),
+		inspect: async (t) => uf(sf(t, "mls_key_package").keyPackage, e)
 	};
 }
 // src/e2ee/support.ts
-var ff;
-function pf() {
-	return ff ??= mf().catch((e) => (_("e2ee unsupported", String(e)), ff = void 0, null)), ff;
+var pf;
+function mf() {
+	return pf ??= hf().catch((e) => (_("e2ee unsupported", String(e)), pf = void 0, null)), pf;
 }
-async function mf() {
+async function hf() {
 	let [e, t] = await Promise.all([(async () => {
-		let e = await df();
+		let e = await ff();
 		return await e.inspect((await e.newApplicant(async () => v("self-test"))).keyPackage), e;
-	})(), gi()]);
+	})(), _i()]);
 	if (!t) throw Error("no encoded transforms");
 	return {
 		mls: e,
-		createFrames: hi
+		createFrames: gi
 	};
 }
 // src/signaling.ts
-var hf = /* @__PURE__ */ new Map([
-	[Wr.takenOver, "replaced"],
-	[Wr.violation, "refused"],
-	[Wr.removed, "removed"],
-	[Wr.expired, "expired"],
-	[Wr.goingAway, "expired"]
-]), gf = 6e3, _f = [1500, 3500], vf = 3e3, yf = 2e3, bf = 2e3, xf = 1e3, Sf = [0, 100], Cf = 64, wf = [
+var gf = /* @__PURE__ */ new Map([
+	[Gr.takenOver, "replaced"],
+	[Gr.violation, "refused"],
+	[Gr.removed, "removed"],
+	[Gr.expired, "expired"],
+	[Gr.goingAway, "expired"]
+]), _f = 6e3, vf = [1500, 3500], yf = 3e3, bf = 2e3, xf = 2e3, Sf = 1e3, Cf = [0, 100], wf = 64, Tf = [
 	300,
 	1e3,
 	2e3,
 	4e3
-], Tf = /* @__PURE__ */ new Set([
+], Ef = /* @__PURE__ */ new Set([
 	"network",
 	"internal",
 	"rate_limited",
 	"too_many",
 	"unavailable"
-]), Ef = [1012, Wr.moved];
-function Df(e, t) {
-	let n = wf[Math.min(e, wf.length - 1)] ?? 0;
+]), Df = [1012, Gr.moved];
+function Of(e, t) {
+	let n = Tf[Math.min(e, Tf.length - 1)] ?? 0;
 	return Math.round(n * (.8 + .4 * t()));
 }
-function Of(e, t) {
-	let n = Sf[e];
-	return n === void 0 ? Df(e - Sf.length, t) : Math.round(n * (.5 + t()));
+function kf(e, t) {
+	let n = Cf[e];
+	return n === void 0 ? Of(e - Cf.length, t) : Math.round(n * (.5 + t()));
 }
-function kf(e) {
-	return e.retryAfterMs > 0 || Tf.has(e.code);
+function Af(e) {
+	return e.retryAfterMs > 0 || Ef.has(e.code);
 }
-var Af = class {
+var jf = class {
 	url;
 	handler;
 	random;
@@ -7028,7 +7040,7 @@ var Af = class {
 			};
 			this.pending.set(a, o), this.connect({
 				opened: () => this.send(a, o),
-				failed: (e) => r(new i("network", "", Ef.includes(e) ? 100 : 0))
+				failed: (e) => r(new i("network", "", Df.includes(e) ? 100 : 0))
 			});
 		});
 	}
@@ -7038,7 +7050,7 @@ var Af = class {
 				r(new i("session_gone"));
 				return;
 			}
-			if (this.pending.size >= Cf) {
+			if (this.pending.size >= wf) {
 				r(new i("rate_limited"));
 				return;
 			}
@@ -7054,7 +7066,7 @@ var Af = class {
 		});
 	}
 	nudge() {
-		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(vf);
+		this.state === "resuming" ? (clearTimeout(this.retryTimer), this.resume()) : this.probe(yf);
 	}
 	probe(e) {
 		this.ping(Math.min(e * 2 ** this.failedProbes, this.heartbeatMs));
@@ -7081,7 +7093,7 @@ var Af = class {
 		this.detach(1e3);
 		let t;
 		try {
-			t = new WebSocket(this.url, Hr);
+			t = new WebSocket(this.url, Ur);
 		} catch {
 			e.failed(0);
 			return;
@@ -7094,8 +7106,8 @@ var Af = class {
 				this.timeouts++, n("timeout", 0);
 			}, e);
 		};
-		r(this.state === "resuming" && _f[this.timeouts] || gf), t.onopen = () => {
-			r(gf), e.opened(t);
+		r(this.state === "resuming" && vf[this.timeouts] || _f), t.onopen = () => {
+			r(_f), e.opened(t);
 		}, t.onmessage = (e) => {
 			this.received++;
 			let t = this.receive(String(e.data));
@@ -7115,14 +7127,14 @@ var Af = class {
 	}
 	dropped(e) {
 		this.detach(1e3);
-		let t = hf.get(e);
+		let t = gf.get(e);
 		if (t) return this.end(t);
-		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > xf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
+		this.state = "resuming", this.droppedAt = Date.now(), this.timeouts = 0, this.droppedAt - this.resumedAt > Sf && (this.attempt = 0), this.handler.status("resuming"), this.retryLater();
 	}
 	retryLater(e = 0) {
 		let t = this.seat;
 		if (!t || this.state !== "resuming") return;
-		let n = Math.max(e, Of(this.attempt++, this.random));
+		let n = Math.max(e, kf(this.attempt++, this.random));
 		if (Date.now() + n - this.droppedAt > t.resumeWindowMs) return this.end("expired");
 		clearTimeout(this.retryTimer), n === 0 ? this.resume() : this.retryTimer = setTimeout(() => this.resume(), n);
 	}
@@ -7139,7 +7151,7 @@ var Af = class {
 						this.handler.status("open");
 					},
 					reject: (e) => {
-						_("resume refused", e.code), this.detach(1e3), kf(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
+						_("resume refused", e.code), this.detach(1e3), Af(e) ? this.retryLater(e.retryAfterMs) : this.end("expired");
 					}
 				}), t.send(JSON.stringify({
 					id: n,
@@ -7151,7 +7163,7 @@ var Af = class {
 				}));
 			},
 			failed: (e) => {
-				let t = hf.get(e);
+				let t = gf.get(e);
 				t ? this.end(t) : this.retryLater();
 			}
 		});
@@ -7190,8 +7202,8 @@ var Af = class {
 		if (this.overdueTimer !== void 0) return;
 		let e = [...this.pending].filter(([, e]) => e.body !== null).map(([e]) => e);
 		e.length !== 0 && (this.overdueTimer = setTimeout(() => {
-			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(bf), this.watchRequests();
-		}, yf));
+			this.overdueTimer = void 0, e.some((e) => this.pending.has(e)) && this.probe(xf), this.watchRequests();
+		}, bf));
 	}
 	ping(e) {
 		let t = this.socket;
@@ -7217,7 +7229,7 @@ var Af = class {
 		};
 		i();
 	}
-}, jf = 1e4, Mf = 4e3, Nf = 100, Pf = class {
+}, Mf = 1e4, Nf = 4e3, Pf = 100, Ff = class {
 	url;
 	name;
 	hooks;
@@ -7255,7 +7267,7 @@ var Af = class {
 			return this.again(a(e));
 		}
 		if (this.ended) return;
-		let t = new WebSocket(this.url, Hr);
+		let t = new WebSocket(this.url, Ur);
 		this.socket = t, t.onopen = () => {
 			clearTimeout(this.openTimer), t.send(JSON.stringify({
 				id: 1,
@@ -7265,7 +7277,7 @@ var Af = class {
 				name: this.name,
 				resumeToken: this.resumeToken
 			}));
-		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Mf), this.heard = !0, this.beat(t, 2);
+		}, t.onmessage = (e) => this.receive(JSON.parse(String(e.data))), t.onclose = () => this.again(new i("network")), this.openTimer = setTimeout(() => this.again(new i("network")), Nf), this.heard = !0, this.beat(t, 2);
 	}
 	beat(e, t) {
 		clearTimeout(this.timer), this.timer = setTimeout(() => {
@@ -7274,7 +7286,7 @@ var Af = class {
 				id: t,
 				type: "ping"
 			})), this.beat(e, t + 1);
-		}, jf);
+		}, Mf);
 	}
 	receive(e) {
 		if (this.heard = !0, e.type === "error") return this.again(new i(e.error.code, e.error.message, e.error.retryAfterMs));
@@ -7283,8 +7295,8 @@ var Af = class {
 	again(e) {
 		if (!this.ended) {
 			if (this.drop(), e.code === "conflict") return this.end("");
-			if (!kf(e) || this.tries >= Nf) return this.end(e);
-			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, Of(this.tries++, Math.random)));
+			if (!Af(e) || this.tries >= Pf) return this.end(e);
+			this.timer = setTimeout(() => void this.knock(), Math.max(e.retryAfterMs, kf(this.tries++, Math.random)));
 		}
 	}
 	end(e) {
@@ -7295,21 +7307,21 @@ var Af = class {
 		let e = this.socket;
 		this.socket = null, e && (e.onopen = e.onmessage = e.onclose = null, e.close(1e3));
 	}
-}, Ff = {
+}, If = {
 	width: 1280,
 	height: 720
-}, If = [
+}, Lf = [
 	[518400, 3],
 	[129600, 2],
 	[0, 1]
 ];
-function Lf(e) {
+function Rf(e) {
 	return e <= 150 ? 8e4 : e <= 200 ? 13e4 : e <= 300 ? 35e4 : e <= 400 ? 5e5 : e <= 600 ? 1e6 : e <= 800 ? 17e5 : 25e5;
 }
-function Rf(e, t, n, r = t) {
-	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : Ff, o = Math.min(t, If.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
+function zf(e, t, n, r = t) {
+	let { width: i, height: a } = n.width > 0 && n.height > 0 ? n : If, o = Math.min(t, Lf.find(([e]) => i * a >= e)[1]), s = Math.min(i, a);
 	return Array.from({ length: t }, (t, n) => {
-		let i = 2 ** Math.max(0, o - 1 - n), a = Lf(s / i);
+		let i = 2 ** Math.max(0, o - 1 - n), a = Rf(s / i);
 		return {
 			active: n < Math.min(o, Math.max(r, 1)),
 			scaleResolutionDownBy: i,
@@ -7319,7 +7331,7 @@ function Rf(e, t, n, r = t) {
 	});
 }
 // src/serveraddress.ts
-var zf = 1e3, Bf = class {
+var Bf = 1e3, Vf = class {
 	pc;
 	moved;
 	stopped = new AbortController();
@@ -7348,7 +7360,7 @@ var zf = 1e3, Bf = class {
 			let e = await this.pc.getStats().catch(() => null), t = /* @__PURE__ */ new Map();
 			e?.forEach((e, n) => t.set(n, e));
 			let n = [...t.values()].find((e) => e.type === "candidate-pair" && e.selected);
-			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, zf));
+			this.update(t.get(n?.remoteCandidateId ?? "")), await new Promise((e) => setTimeout(e, Bf));
 		}
 	}
 	update(e) {
@@ -7356,7 +7368,7 @@ var zf = 1e3, Bf = class {
 		let t = this.current;
 		this.current = `${e.address ?? ""}:${e.port ?? 0}`, t !== "" && t !== this.current && (_("server address changed", this.current), this.moved());
 	}
-}, Vf = class {
+}, Hf = class {
 	pc;
 	hooks;
 	stream = new MediaStream();
@@ -7373,8 +7385,8 @@ var zf = 1e3, Bf = class {
 			iceServers: e,
 			bundlePolicy: "max-bundle",
 			rtcpMuxPolicy: "require",
-			...t.frames && mi
-		}), this.serverAddress = new Bf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
+			...t.frames && hi
+		}), this.serverAddress = new Vf(this.pc, () => t.serverMoved()), this.pc.oniceconnectionstatechange = () => {
 			this.pc.iceConnectionState === "connected" && this.serverAddress.start(), _("ice", this.pc.iceConnectionState), t.iceState(this.pc.iceConnectionState);
 		}, this.pc.ontrack = ({ receiver: e, transceiver: n }) => t.frames?.attachReceiver(e, n.mid ?? ""), this.pc.onconnectionstatechange = () => {
 			_("connection", this.pc.connectionState), this.pc.getReceivers()[0]?.transport?.state === "failed" && t.failed();
@@ -7435,7 +7447,7 @@ var zf = 1e3, Bf = class {
 		if (!t || e === "microphone" || e === "screen-audio") return;
 		let n = t.getParameters(), r = n.encodings ?? [];
 		if (r.length === 0) return;
-		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = Rf(e, r.length, {
+		let { width: i = 0, height: a = 0 } = t.track?.getSettings() ?? {}, o = this.wanted.get(this.sections.get(e)?.track ?? ""), s = zf(e, r.length, {
 			width: i,
 			height: a
 		}, o);
@@ -7452,7 +7464,7 @@ var zf = 1e3, Bf = class {
 		let t = this.chain.then(e);
 		return this.chain = t.catch(() => void 0), Promise.race([t, this.ended]);
 	}
-}, Hf = 12e3, Uf = 5e3, Wf = 6, Gf = class {
+}, Uf = 12e3, Wf = 5e3, Gf = 6, Kf = class {
 	hooks;
 	connected = !1;
 	wasConnected = !1;
@@ -7466,7 +7478,7 @@ var zf = 1e3, Bf = class {
 	ice(e) {
 		if (!this.stopped) switch (e) {
 			case "checking":
-				this.wasConnected || this.later(Hf);
+				this.wasConnected || this.later(Uf);
 				break;
 			case "connected":
 			case "completed":
@@ -7490,25 +7502,25 @@ var zf = 1e3, Bf = class {
 	}
 	ask() {
 		this.asking || this.stopped || (this.asking = !0, _("ask for ICE restart"), this.hooks.restart().catch(() => void 0).finally(() => {
-			this.asking = !1, this.connected || this.later(Uf);
+			this.asking = !1, this.connected || this.later(Wf);
 		}));
 	}
 	later(e) {
 		clearTimeout(this.timer), this.stopped || (this.timer = setTimeout(() => {
-			this.connected || this.stopped || (++this.asks > Wf ? (this.stop(), this.hooks.rejoin()) : this.lost());
+			this.connected || this.stopped || (++this.asks > Gf ? (this.stop(), this.hooks.rejoin()) : this.lost());
 		}, e));
 	}
-}, Kf = {
+}, qf = {
 	width: 0,
 	height: 0,
 	pinned: !1
-}, qf = 200, Jf = 1e3, Yf = 16;
-function Xf(e, t) {
+}, Jf = 200, Yf = 1e3, Xf = 16;
+function Zf(e, t) {
 	let n = /* @__PURE__ */ new Map();
-	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? Kf);
+	for (let r of e.people) if (r.id !== e.me) for (let e of r.tracks) e.kind === "video" && n.set(e.id, t.get(e.source === "screen" ? `${r.id}/screen` : r.id) ?? qf);
 	return n;
 }
-var Zf = class {
+var Qf = class {
 	send;
 	wanted = /* @__PURE__ */ new Map();
 	told = /* @__PURE__ */ new Map();
@@ -7524,7 +7536,7 @@ var Zf = class {
 		let t = this.changes();
 		if (t.length === 0) return;
 		let n = t.some((e) => e.width > 0 && this.told.get(e.track)?.width === 0);
-		this.schedule(n ? this.sentAt + qf - performance.now() : qf);
+		this.schedule(n ? this.sentAt + Jf - performance.now() : Jf);
 	}
 	close() {
 		clearTimeout(this.timer), this.wanted = /* @__PURE__ */ new Map();
@@ -7532,7 +7544,7 @@ var Zf = class {
 	changes() {
 		let e = [];
 		for (let [t, n] of this.wanted) {
-			let r = Qf(t, n), i = this.told.get(t);
+			let r = $f(t, n), i = this.told.get(t);
 			(i?.width !== r.width || i.height !== r.height || i.pinned !== r.pinned) && e.push(r);
 		}
 		return e;
@@ -7544,8 +7556,8 @@ var Zf = class {
 	flush() {
 		this.due = Infinity, this.sentAt = performance.now();
 		let e = this.changes();
-		for (let t = 0; t < e.length; t += Ur.tracksPerRequest) {
-			let n = e.slice(t, t + Ur.tracksPerRequest);
+		for (let t = 0; t < e.length; t += Wr.tracksPerRequest) {
+			let n = e.slice(t, t + Wr.tracksPerRequest);
 			for (let e of n) this.told.set(e.track, e);
 			this.send(n).catch((e) => this.failed(n, a(e)));
 		}
@@ -7553,12 +7565,12 @@ var Zf = class {
 	failed(e, t) {
 		if (_("view failed", t.code), t.code !== "session_gone") {
 			for (let t of e) this.told.get(t.track) === t && this.told.delete(t.track);
-			this.schedule(t.retryAfterMs || Jf);
+			this.schedule(t.retryAfterMs || Yf);
 		}
 	}
 };
-function Qf(e, { width: t, height: n, pinned: r }) {
-	let i = (e) => Math.min(Math.ceil(e / Yf) * Yf, Ur.viewPixels), a = {
+function $f(e, { width: t, height: n, pinned: r }) {
+	let i = (e) => Math.min(Math.ceil(e / Xf) * Xf, Wr.viewPixels), a = {
 		track: e,
 		width: i(t),
 		height: i(n)
@@ -7566,7 +7578,7 @@ function Qf(e, { width: t, height: n, pinned: r }) {
 	return r && (a.pinned = !0), a;
 }
 // src/room.ts
-var $f = {
+var ep = {
 	came() {},
 	went() {},
 	mutedByHost() {},
@@ -7576,7 +7588,7 @@ var $f = {
 	raised() {},
 	role() {},
 	moved() {}
-}, ep = 1, tp = 4e3, np = 3e5, rp = 3, ip = /* @__PURE__ */ new Set([
+}, tp = 1, np = 4e3, rp = 3e5, ip = 3, ap = /* @__PURE__ */ new Set([
 	"bad_request",
 	"unsupported_version",
 	"unauthorized",
@@ -7590,11 +7602,11 @@ var $f = {
 	"misdirected",
 	"e2ee_unsupported",
 	"e2ee_downgrade"
-]), ap = 6, op = 1500, sp = 500, cp = (e) => new Promise((t) => setTimeout(t, e)), lp = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", up = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
+]), op = 6, sp = 1500, cp = 500, lp = (e) => new Promise((t) => setTimeout(t, e)), up = ({ code: e, retryAfterMs: t }) => t > 0 && t < 1e3 && e !== "rate_limited", dp = ({ code: e, retryAfterMs: t }) => t >= 1e3 && [
 	"unavailable",
 	"too_many",
 	"network"
-].includes(e), dp = class {
+].includes(e), fp = class {
 	store;
 	publishing;
 	sinks;
@@ -7634,8 +7646,8 @@ var $f = {
 				if (t !== this.stay) throw new i("interrupted");
 				let s = a(n);
 				if (s.code === "lobby") r = await this.knock();
-				else if (lp(s) && o++ < ap) await cp(Math.max(s.retryAfterMs, Of(o, Math.random)));
-				else if (e && up(s)) await this.countDown(s.retryAfterMs);
+				else if (up(s) && o++ < op) await lp(Math.max(s.retryAfterMs, kf(o, Math.random)));
+				else if (e && dp(s)) await this.countDown(s.retryAfterMs);
 				else throw n;
 			}
 			if (t !== this.stay) throw new i("interrupted");
@@ -7646,14 +7658,14 @@ var $f = {
 		for (let e = n - Date.now(); e > 0 && t === this.stay; e = n - Date.now()) this.store.dispatch({
 			type: "retryIn",
 			seconds: Math.ceil(e / 1e3)
-		}), await cp(e % 1e3 || 1e3);
+		}), await lp(e % 1e3 || 1e3);
 		t === this.stay && this.store.dispatch({
 			type: "retryIn",
 			seconds: 0
 		});
 	}
 	async knock() {
-		let { room: e, name: t } = this.store.get(), n = new Pf(this.entry.socket, t, {
+		let { room: e, name: t } = this.store.get(), n = new Ff(this.entry.socket, t, {
 			token: () => this.entry.token(e, t),
 			waiting: (e) => this.lobby === n && this.store.dispatch({
 				type: "lobby",
@@ -7671,10 +7683,10 @@ var $f = {
 		}
 	}
 	async sit(e) {
-		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), pf()]);
+		let t = this.stay, { room: n, name: r } = this.store.get(), o = await this.entry.token(n, r), [s, c] = await Promise.all([this.publishing.publications(), mf()]);
 		if (t !== this.stay) throw new i("interrupted");
 		if (!c && this.store.get().encryption.pin) throw new i("e2ee_unsupported");
-		let l = (e) => this.signaling === u && this.event(e), u = new Af(this.entry.socket, {
+		let l = (e) => this.signaling === u && this.event(e), u = new jf(this.entry.socket, {
 			joined: (e) => this.joined(u, e, s, c),
 			event: (e) => this.encryption && this.signaling === u ? this.encryption.text.receive(e, l) : l(e),
 			status: (e) => this.signaling === u && this.status(e),
@@ -7686,7 +7698,7 @@ var $f = {
 			publish: s,
 			client: this.entry.client,
 			...e && { pass: e },
-			...c && { e2ee: ep }
+			...c && { e2ee: tp }
 		}).catch((e) => {
 			throw a(e).problem === "e2ee_required" ? new i("e2ee_unsupported", a(e).message) : e;
 		});
@@ -7711,7 +7723,7 @@ var $f = {
 		}
 	}
 	findAdmissions(e) {
-		return e.type === "dial" ? [[e.call], Yr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Yr.admit];
+		return e.type === "dial" ? [[e.call], Xr.dial] : e.type !== "admit" || !e.connectors || e.refuse ? [[], 0] : [this.store.get().knocks.filter((t) => t.telephone && e.knocks?.includes(t.knock)).map((e) => e.knock), Xr.admit];
 	}
 	async exportKey(e) {
 		if (!this.encryption) throw new i("e2ee_no_key");
@@ -7721,11 +7733,11 @@ var $f = {
 		let n = this.store.get().knocks, r = !t && n.some((e) => e.telephone), i = r && e.length === 0 ? n.map((e) => e.knock) : e, a = 0;
 		do
 			await this.ask("admit", {
-				knocks: i.slice(a, a + Ur.tracksPerRequest),
+				knocks: i.slice(a, a + Wr.tracksPerRequest),
 				refuse: t,
 				...r && { connectors: r }
 			});
-		while ((a += Ur.tracksPerRequest) < i.length);
+		while ((a += Wr.tracksPerRequest) < i.length);
 	}
 	async setDoor(e) {
 		await this.need().request("door", { door: e });
@@ -7805,11 +7817,11 @@ var $f = {
 		if (this.signaling !== e) return;
 		let a = t.encryption;
 		if (s(a ? l(a) : "", this.store.get().encryption.pin)) throw new i("e2ee_downgrade");
-		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Zf((t) => e.request("view", { views: t })), this.inVain++;
-		let o = new Gf({
+		_("joined", t.participant), this.subscribed = /* @__PURE__ */ new Set(), this.views = new Qf((t) => e.request("view", { views: t })), this.inVain++;
+		let o = new Kf({
 			restart: () => e.request("restart", {}),
 			rejoin: () => {
-				this.signaling === e && (this.inVain < rp ? this.rejoin(0) : this.over("failed", "media"));
+				this.signaling === e && (this.inVain < ip ? this.rejoin(0) : this.over("failed", "media"));
 			},
 			media: (e) => {
 				e === "connected" && (this.inVain = 0), this.store.dispatch({
@@ -7819,13 +7831,13 @@ var $f = {
 			}
 		});
 		this.encryption = r && a ? this.encrypt(e, r, t) : null;
-		let c = new Vf(t.iceServers, {
+		let c = new Hf(t.iceServers, {
 			frames: this.encryption?.frames,
 			trackFor: (e) => this.publishing.trackFor(e),
 			modeFor: (e) => this.publishing.modeFor(e),
 			changed: () => this.receiversChanged(c),
 			iceState: (e) => this.peerNow === c && o.ice(e),
-			serverMoved: () => e.probe(sp),
+			serverMoved: () => e.probe(cp),
 			failed: () => o.server("failed")
 		});
 		this.recovery = o, this.peerNow = c;
@@ -7849,7 +7861,7 @@ var $f = {
 		u && e.request("captions", { language: u }).catch(() => void 0);
 	}
 	encrypt(e, t, n) {
-		return new ci(t, this.store, n, {
+		return new li(t, this.store, n, {
 			request: (t, n) => e.request(t, n),
 			identity: this.entry.identity,
 			started: () => this.subscribe(),
@@ -7898,7 +7910,7 @@ var $f = {
 				setTimeout(() => this.store.dispatch({
 					type: "reactionGone",
 					id: e
-				}), tp);
+				}), np);
 				return;
 			}
 			case "moved":
@@ -7954,7 +7966,7 @@ var $f = {
 		}
 	}
 	show() {
-		this.views?.show(Xf(this.store.get(), this.sizes));
+		this.views?.show(Zf(this.store.get(), this.sizes));
 	}
 	subscribe() {
 		this.show(), queueMicrotask(() => {
@@ -7963,8 +7975,8 @@ var $f = {
 			let t = new Set(ye(this.store.get()));
 			for (let e of this.subscribed) t.has(e) || this.subscribed.delete(e);
 			let n = [...t].filter((e) => !this.subscribed.has(e));
-			for (let t = 0; t < n.length; t += Ur.tracksPerRequest) {
-				let r = n.slice(t, t + Ur.tracksPerRequest);
+			for (let t = 0; t < n.length; t += Wr.tracksPerRequest) {
+				let r = n.slice(t, t + Wr.tracksPerRequest);
 				for (let e of r) this.subscribed.add(e);
 				e.request("subscribe", { tracks: r }).catch((t) => {
 					if (_("subscribe failed", a(t).code), this.signaling !== e) return;
@@ -7990,7 +8002,7 @@ var $f = {
 		clearTimeout(this.resumeGrace), e === "resuming" ? this.resumeGrace = setTimeout(() => this.store.dispatch({
 			type: "link",
 			link: "resuming"
-		}), op) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
+		}), sp) : (this.counts.resumes++, this.store.get().link === "resuming" && (this.store.dispatch({
 			type: "link",
 			link: "open"
 		}), this.hooks.back()));
@@ -8018,8 +8030,8 @@ var $f = {
 			type: "media",
 			media: "connecting"
 		});
-		let i = Date.now() + np;
-		await cp(e);
+		let i = Date.now() + rp;
+		await lp(e);
 		for (let e = 0;; e++) {
 			if (t !== this.stay) return;
 			try {
@@ -8029,8 +8041,8 @@ var $f = {
 				if (t !== this.stay) return;
 				let o = a(r);
 				if (_("rejoin failed", o.code), o.code === "room_closed") return this.over("ended");
-				if (ip.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
-				up(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await cp(Math.max(o.retryAfterMs, Df(e, Math.random)));
+				if (ap.has(o.code) || Date.now() > i) return this.over("failed", o.problem);
+				dp(o) && n !== "closing" ? await this.countDown(o.retryAfterMs) : await lp(Math.max(o.retryAfterMs, Of(e, Math.random)));
 			}
 		}
 	}
@@ -8050,12 +8062,12 @@ var $f = {
 			seconds: 0
 		}), this.lobby?.leave(), this.lobby = null, this.recovery?.stop(), this.recovery = null, this.views?.close(), this.views = null, this.publishing.detach(), this.peerNow?.close(), this.peerNow = null, this.encryption?.close(), this.encryption = null, this.signaling = null, this.sinks.sync(/* @__PURE__ */ new Map());
 	}
-}, fp = {
+}, pp = {
 	vp9: ["L3T3_KEY", "L1T3"],
 	av1: ["L3T3_KEY", "L1T3"]
 };
-async function pp(e, t) {
-	for (let n of (t && fp[e]) ?? []) {
+async function mp(e, t) {
+	for (let n of (t && pp[e]) ?? []) {
 		let r = {
 			contentType: `video/${e.toUpperCase()}`,
 			width: 1280,
@@ -8076,7 +8088,7 @@ async function pp(e, t) {
 	return "";
 }
 // src/store.ts
-function mp(e, t) {
+function hp(e, t) {
 	let n = e, r = e, i = !1, a = /* @__PURE__ */ new Set(), o = () => {
 		if (i = !1, n !== r) {
 			r = n;
@@ -8098,7 +8110,7 @@ function mp(e, t) {
 	};
 }
 // src/ui/picture.ts
-var hp = class {
+var gp = class {
 	video;
 	live;
 	shown = "";
@@ -8107,17 +8119,17 @@ var hp = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), gp(this.video, null), !n)) return;
-		gp(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), _p(this.video, null), !n)) return;
+		_p(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function gp(e, t) {
+function _p(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t && e.play().catch(() => void 0));
 }
 // src/ui/sizes.ts
-var _p = class {
+var vp = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -8195,7 +8207,7 @@ var _p = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = vp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = yp(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -8208,7 +8220,7 @@ var _p = class {
 		this.changed(e);
 	}
 };
-function vp({ video: e, width: t, height: n }) {
+function yp({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -8219,73 +8231,73 @@ function vp({ video: e, width: t, height: n }) {
 	};
 }
 // src/wake.ts
-var yp = !1, bp = null, xp = !1;
-function Sp(e) {
-	yp !== e && (yp = e, Cp());
+var bp = !1, xp = null, Sp = !1;
+function Cp(e) {
+	bp !== e && (bp = e, wp());
 }
-async function Cp() {
-	xp || (yp ? bp || document.hidden || !("wakeLock" in navigator) || (xp = !0, bp = await navigator.wakeLock.request("screen").catch(() => null), xp = !1, bp?.addEventListener("release", () => {
-		bp = null;
-	}), yp || await Cp()) : (await bp?.release().catch(() => void 0), bp = null));
+async function wp() {
+	Sp || (bp ? xp || document.hidden || !("wakeLock" in navigator) || (Sp = !0, xp = await navigator.wakeLock.request("screen").catch(() => null), Sp = !1, xp?.addEventListener("release", () => {
+		xp = null;
+	}), bp || await wp()) : (await xp?.release().catch(() => void 0), xp = null));
 }
-document.addEventListener("visibilitychange", () => void Cp());
+document.addEventListener("visibilitychange", () => void wp());
 // node_modules/@noble/hashes/utils.js
-function wp(e) {
+function Tp(e) {
 	return e instanceof Uint8Array || ArrayBuffer.isView(e) && e.constructor.name === "Uint8Array";
 }
-function Tp(e, t = "") {
+function Ep(e, t = "") {
 	if (!Number.isSafeInteger(e) || e < 0) {
 		let n = t && `"${t}" `;
 		throw Error(`${n}expected integer >= 0, got ${e}`);
 	}
 }
-function Ep(e, t, n = "") {
-	let r = wp(e), i = e?.length, a = t !== void 0;
+function Dp(e, t, n = "") {
+	let r = Tp(e), i = e?.length, a = t !== void 0;
 	if (!r || a && i !== t) {
 		let o = n && `"${n}" `, s = a ? ` of length ${t}` : "", c = r ? `length=${i}` : `type=${typeof e}`;
 		throw Error(o + "expected Uint8Array" + s + ", got " + c);
 	}
 	return e;
 }
-function Dp(e) {
+function Op(e) {
 	if (typeof e != "function" || typeof e.create != "function") throw Error("Hash must wrapped by utils.createHasher");
-	Tp(e.outputLen), Tp(e.blockLen);
+	Ep(e.outputLen), Ep(e.blockLen);
 }
-function Op(e, t = !0) {
+function kp(e, t = !0) {
 	if (e.destroyed) throw Error("Hash instance has been destroyed");
 	if (t && e.finished) throw Error("Hash#digest() has already been called");
 }
-function kp(e, t) {
-	Ep(e, void 0, "digestInto() output");
+function Ap(e, t) {
+	Dp(e, void 0, "digestInto() output");
 	let n = t.outputLen;
 	if (e.length < n) throw Error("\"digestInto() output\" expected to be of length >=" + n);
 }
-function Ap(e) {
+function jp(e) {
 	return new Uint32Array(e.buffer, e.byteOffset, Math.floor(e.byteLength / 4));
 }
-function jp(...e) {
+function Mp(...e) {
 	for (let t = 0; t < e.length; t++) e[t].fill(0);
 }
-function Mp(e) {
+function Np(e) {
 	return new DataView(e.buffer, e.byteOffset, e.byteLength);
 }
-function Np(e, t) {
+function Pp(e, t) {
 	return e << 32 - t | e >>> t;
 }
-var Pp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
-function Fp(e) {
+var Fp = new Uint8Array(new Uint32Array([287454020]).buffer)[0] === 68;
+function Ip(e) {
 	return e << 24 & 4278190080 | e << 8 & 16711680 | e >>> 8 & 65280 | e >>> 24 & 255;
 }
-function Ip(e) {
-	for (let t = 0; t < e.length; t++) e[t] = Fp(e[t]);
+function Lp(e) {
+	for (let t = 0; t < e.length; t++) e[t] = Ip(e[t]);
 	return e;
 }
-var Lp = Pp ? (e) => e : Ip;
-function Rp(e, t = {}) {
+var Rp = Fp ? (e) => e : Lp;
+function zp(e, t = {}) {
 	let n = (t, n) => e(n).update(t).digest(), r = e(void 0);
 	return n.outputLen = r.outputLen, n.blockLen = r.blockLen, n.create = (t) => e(t), Object.assign(n, t), Object.freeze(n);
 }
-var zp = (e) => ({ oid: Uint8Array.from([
+var Bp = (e) => ({ oid: Uint8Array.from([
 	6,
 	9,
 	96,
@@ -8297,7 +8309,7 @@ var zp = (e) => ({ oid: Uint8Array.from([
 	4,
 	2,
 	e
-]) }), Bp = class {
+]) }), Vp = class {
 	oHash;
 	iHash;
 	blockLen;
@@ -8305,20 +8317,20 @@ var zp = (e) => ({ oid: Uint8Array.from([
 	finished = !1;
 	destroyed = !1;
 	constructor(e, t) {
-		if (Dp(e), Ep(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
+		if (Op(e), Dp(t, void 0, "key"), this.iHash = e.create(), typeof this.iHash.update != "function") throw Error("Expected instance of class which extends utils.Hash");
 		this.blockLen = this.iHash.blockLen, this.outputLen = this.iHash.outputLen;
 		let n = this.blockLen, r = new Uint8Array(n);
 		r.set(t.length > n ? e.create().update(t).digest() : t);
 		for (let e = 0; e < r.length; e++) r[e] ^= 54;
 		this.iHash.update(r), this.oHash = e.create();
 		for (let e = 0; e < r.length; e++) r[e] ^= 106;
-		this.oHash.update(r), jp(r);
+		this.oHash.update(r), Mp(r);
 	}
 	update(e) {
-		return Op(this), this.iHash.update(e), this;
+		return kp(this), this.iHash.update(e), this;
 	}
 	digestInto(e) {
-		Op(this), Ep(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
+		kp(this), Dp(e, this.outputLen, "output"), this.finished = !0, this.iHash.digestInto(e), this.oHash.update(e), this.oHash.digestInto(e), this.destroy();
 	}
 	digest() {
 		let e = new Uint8Array(this.oHash.outputLen);
@@ -8335,31 +8347,31 @@ var zp = (e) => ({ oid: Uint8Array.from([
 	destroy() {
 		this.destroyed = !0, this.oHash.destroy(), this.iHash.destroy();
 	}
-}, Vp = (e, t, n) => new Bp(e, t).update(n).digest();
-Vp.create = (e, t) => new Bp(e, t);
+}, Hp = (e, t, n) => new Vp(e, t).update(n).digest();
+Hp.create = (e, t) => new Vp(e, t);
 // node_modules/@noble/hashes/hkdf.js
-function Hp(e, t, n) {
-	return Dp(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Vp(e, n, t);
+function Up(e, t, n) {
+	return Op(e), n === void 0 && (n = new Uint8Array(e.outputLen)), Hp(e, n, t);
 }
-var Up = /* @__PURE__ */ Uint8Array.of(0), Wp = /* @__PURE__ */ Uint8Array.of();
-function Gp(e, t, n, r = 32) {
-	Dp(e), Tp(r, "length");
+var Wp = /* @__PURE__ */ Uint8Array.of(0), Gp = /* @__PURE__ */ Uint8Array.of();
+function Kp(e, t, n, r = 32) {
+	Op(e), Ep(r, "length");
 	let i = e.outputLen;
 	if (r > 255 * i) throw Error("Length must be <= 255*HashLen");
 	let a = Math.ceil(r / i);
-	n === void 0 ? n = Wp : Ep(n, void 0, "info");
-	let o = new Uint8Array(a * i), s = Vp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
-	for (let e = 0; e < a; e++) Up[0] = e + 1, c.update(e === 0 ? Wp : l).update(n).update(Up).digestInto(l), o.set(l, i * e), s._cloneInto(c);
-	return s.destroy(), c.destroy(), jp(l, Up), o.slice(0, r);
+	n === void 0 ? n = Gp : Dp(n, void 0, "info");
+	let o = new Uint8Array(a * i), s = Hp.create(e, t), c = s._cloneInto(), l = new Uint8Array(s.outputLen);
+	for (let e = 0; e < a; e++) Wp[0] = e + 1, c.update(e === 0 ? Gp : l).update(n).update(Wp).digestInto(l), o.set(l, i * e), s._cloneInto(c);
+	return s.destroy(), c.destroy(), Mp(l, Wp), o.slice(0, r);
 }
 // node_modules/@noble/hashes/_md.js
-function Kp(e, t, n) {
+function qp(e, t, n) {
 	return e & t ^ ~e & n;
 }
-function qp(e, t, n) {
+function Jp(e, t, n) {
 	return e & t ^ e & n ^ t & n;
 }
-var Jp = class {
+var Yp = class {
 	blockLen;
 	outputLen;
 	padOffset;
@@ -8371,27 +8383,27 @@ var Jp = class {
 	pos = 0;
 	destroyed = !1;
 	constructor(e, t, n, r) {
-		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Mp(this.buffer);
+		this.blockLen = e, this.outputLen = t, this.padOffset = n, this.isLE = r, this.buffer = new Uint8Array(e), this.view = Np(this.buffer);
 	}
 	update(e) {
-		Op(this), Ep(e);
+		kp(this), Dp(e);
 		let { view: t, buffer: n, blockLen: r } = this, i = e.length;
 		for (let a = 0; a < i;) {
 			let o = Math.min(r - this.pos, i - a);
 			if (o === r) {
-				let t = Mp(e);
+				let t = Np(e);
 				for (; r <= i - a; a += r) this.process(t, a);
 			} else n.set(e.subarray(a, a + o), this.pos), this.pos += o, a += o, this.pos === r && (this.process(t, 0), this.pos = 0);
 		}
 		return this.length += e.length, this.roundClean(), this;
 	}
 	digestInto(e) {
-		Op(this), kp(e, this), this.finished = !0;
+		kp(this), Ap(e, this), this.finished = !0;
 		let { buffer: t, view: n, blockLen: r, isLE: i } = this, { pos: a } = this;
-		t[a++] = 128, jp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
+		t[a++] = 128, Mp(this.buffer.subarray(a)), this.padOffset > r - a && (this.process(n, 0), a = 0);
 		for (let e = a; e < r; e++) t[e] = 0;
 		n.setBigUint64(r - 8, BigInt(this.length * 8), i), this.process(n, 0);
-		let o = Mp(e), s = this.outputLen;
+		let o = Np(e), s = this.outputLen;
 		if (s % 4) throw Error("_sha2: outputLen must be aligned to 32bit");
 		let c = s / 4, l = this.get();
 		if (c > l.length) throw Error("_sha2: outputLen bigger than state");
@@ -8411,7 +8423,7 @@ var Jp = class {
 	clone() {
 		return this._cloneInto();
 	}
-}, Yp = /* @__PURE__ */ Uint32Array.from([
+}, Xp = /* @__PURE__ */ Uint32Array.from([
 	1779033703,
 	3144134277,
 	1013904242,
@@ -8420,25 +8432,25 @@ var Jp = class {
 	2600822924,
 	528734635,
 	1541459225
-]), Xp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Zp = /* @__PURE__ */ BigInt(32);
-function Qp(e, t = !1) {
+]), Zp = /* @__PURE__ */ BigInt(2 ** 32 - 1), Qp = /* @__PURE__ */ BigInt(32);
+function $p(e, t = !1) {
 	return t ? {
-		h: Number(e & Xp),
-		l: Number(e >> Zp & Xp)
+		h: Number(e & Zp),
+		l: Number(e >> Qp & Zp)
 	} : {
-		h: Number(e >> Zp & Xp) | 0,
-		l: Number(e & Xp) | 0
+		h: Number(e >> Qp & Zp) | 0,
+		l: Number(e & Zp) | 0
 	};
 }
-function $p(e, t = !1) {
+function em(e, t = !1) {
 	let n = e.length, r = new Uint32Array(n), i = new Uint32Array(n);
 	for (let a = 0; a < n; a++) {
-		let { h: n, l: o } = Qp(e[a], t);
+		let { h: n, l: o } = $p(e[a], t);
 		[r[a], i[a]] = [n, o];
 	}
 	return [r, i];
 }
-var em = (e, t, n) => e << n | t >>> 32 - n, tm = (e, t, n) => t << n | e >>> 32 - n, nm = (e, t, n) => t << n - 32 | e >>> 64 - n, rm = (e, t, n) => e << n - 32 | t >>> 64 - n, im = /* @__PURE__ */ Uint32Array.from([
+var tm = (e, t, n) => e << n | t >>> 32 - n, nm = (e, t, n) => t << n | e >>> 32 - n, rm = (e, t, n) => t << n - 32 | e >>> 64 - n, im = (e, t, n) => e << n - 32 | t >>> 64 - n, am = /* @__PURE__ */ Uint32Array.from([
 	1116352408,
 	1899447441,
 	3049323471,
@@ -8503,7 +8515,7 @@ var em = (e, t, n) => e << n | t >>> 32 - n, tm = (e, t, n) => t << n | e >>> 32
 	2756734187,
 	3204031479,
 	3329325298
-]), am = /* @__PURE__ */ new Uint32Array(64), om = class extends Jp {
+]), om = /* @__PURE__ */ new Uint32Array(64), sm = class extends Yp {
 	constructor(e) {
 		super(64, e, 8, !1);
 	}
@@ -8524,37 +8536,37 @@ var em = (e, t, n) => e << n | t >>> 32 - n, tm = (e, t, n) => t << n | e >>> 32
 		this.A = e | 0, this.B = t | 0, this.C = n | 0, this.D = r | 0, this.E = i | 0, this.F = a | 0, this.G = o | 0, this.H = s | 0;
 	}
 	process(e, t) {
-		for (let n = 0; n < 16; n++, t += 4) am[n] = e.getUint32(t, !1);
+		for (let n = 0; n < 16; n++, t += 4) om[n] = e.getUint32(t, !1);
 		for (let e = 16; e < 64; e++) {
-			let t = am[e - 15], n = am[e - 2], r = Np(t, 7) ^ Np(t, 18) ^ t >>> 3, i = Np(n, 17) ^ Np(n, 19) ^ n >>> 10;
-			am[e] = i + am[e - 7] + r + am[e - 16] | 0;
+			let t = om[e - 15], n = om[e - 2], r = Pp(t, 7) ^ Pp(t, 18) ^ t >>> 3, i = Pp(n, 17) ^ Pp(n, 19) ^ n >>> 10;
+			om[e] = i + om[e - 7] + r + om[e - 16] | 0;
 		}
 		let { A: n, B: r, C: i, D: a, E: o, F: s, G: c, H: l } = this;
 		for (let e = 0; e < 64; e++) {
-			let t = Np(o, 6) ^ Np(o, 11) ^ Np(o, 25), u = l + t + Kp(o, s, c) + im[e] + am[e] | 0, d = (Np(n, 2) ^ Np(n, 13) ^ Np(n, 22)) + qp(n, r, i) | 0;
+			let t = Pp(o, 6) ^ Pp(o, 11) ^ Pp(o, 25), u = l + t + qp(o, s, c) + am[e] + om[e] | 0, d = (Pp(n, 2) ^ Pp(n, 13) ^ Pp(n, 22)) + Jp(n, r, i) | 0;
 			l = c, c = s, s = o, o = a + u | 0, a = i, i = r, r = n, n = u + d | 0;
 		}
 		n = n + this.A | 0, r = r + this.B | 0, i = i + this.C | 0, a = a + this.D | 0, o = o + this.E | 0, s = s + this.F | 0, c = c + this.G | 0, l = l + this.H | 0, this.set(n, r, i, a, o, s, c, l);
 	}
 	roundClean() {
-		jp(am);
+		Mp(om);
 	}
 	destroy() {
-		this.set(0, 0, 0, 0, 0, 0, 0, 0), jp(this.buffer);
+		this.set(0, 0, 0, 0, 0, 0, 0, 0), Mp(this.buffer);
 	}
-}, sm = class extends om {
-	A = Yp[0] | 0;
-	B = Yp[1] | 0;
-	C = Yp[2] | 0;
-	D = Yp[3] | 0;
-	E = Yp[4] | 0;
-	F = Yp[5] | 0;
-	G = Yp[6] | 0;
-	H = Yp[7] | 0;
+}, cm = class extends sm {
+	A = Xp[0] | 0;
+	B = Xp[1] | 0;
+	C = Xp[2] | 0;
+	D = Xp[3] | 0;
+	E = Xp[4] | 0;
+	F = Xp[5] | 0;
+	G = Xp[6] | 0;
+	H = Xp[7] | 0;
 	constructor() {
 		super(32);
 	}
-}, cm = /* @__PURE__ */ Rp(() => new sm(), /* @__PURE__ */ zp(1)), Y = {
+}, lm = /* @__PURE__ */ zp(() => new cm(), /* @__PURE__ */ Bp(1)), Y = {
 	boolean: 1,
 	integer: 2,
 	bits: 3,
@@ -8572,7 +8584,7 @@ var em = (e, t, n) => e << n | t >>> 32 - n, tm = (e, t, n) => t << n | e >>> 32
 	permitted: 160,
 	excluded: 161
 };
-function lm(e) {
+function um(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -8591,67 +8603,67 @@ function lm(e) {
 	return t;
 }
 function X(e, t) {
-	return lm(Z(e, t));
+	return um(Z(e, t));
 }
 function Z(e, t) {
 	if (e?.tag !== t) throw w();
 	return e.content;
 }
-function um(e) {
+function dm(e) {
 	let t = [], n = 0;
 	for (let r of Z(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var dm = (e) => String.fromCharCode(...e);
-function fm(e) {
-	let t = dm(Z(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var fm = (e) => String.fromCharCode(...e);
+function pm(e) {
+	let t = fm(Z(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw w();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function pm(e) {
+function mm(e) {
 	if (e.length === 0 || e[0] >= 128) throw w();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/account/constraints.ts
-var mm = [
+var hm = [
 	Y.email,
 	Y.dns,
 	Y.uri,
 	Y.address
 ];
-function hm(e, t) {
+function gm(e, t) {
 	let n = e.filter((e) => e.base.tag === t.tag);
 	if (n.length === 0) return !0;
 	let r = n.filter((e) => e.permitted);
-	return t.tag !== Y.address && !gm(t) ? !1 : (r.length === 0 || r.some((e) => _m(t, e))) && !n.some((e) => !e.permitted && _m(t, e));
+	return t.tag !== Y.address && !_m(t) ? !1 : (r.length === 0 || r.some((e) => vm(t, e))) && !n.some((e) => !e.permitted && vm(t, e));
 }
-function gm(e) {
-	let t = dm(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
+function _m(e) {
+	let t = fm(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function _m(e, { permitted: t, base: n }) {
+function vm(e, { permitted: t, base: n }) {
 	if (e.tag === Y.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = gm(e), i = dm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Y.email && a >= 0) return r === o && dm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = _m(e), i = fm(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Y.email && a >= 0) return r === o && fm(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var vm = "2.5.29.32.0";
-function ym(e) {
+var ym = "2.5.29.32.0";
+function bm(e) {
 	let [t, n, r] = [
 		Infinity,
 		Infinity,
 		Infinity
-	], i = [vm];
+	], i = [ym];
 	for (let a = e.length - 1; a >= 0; a--) {
-		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== vm && (i.includes(e) || i.includes(vm)));
-		if (o.asserted.includes(vm) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === vm || e.subject === vm)) return !1;
-		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(vm)));
+		let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== ym && (i.includes(e) || i.includes(ym)));
+		if (o.asserted.includes(ym) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+		if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === ym || e.subject === ym)) return !1;
+		let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(ym)));
 		i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 		let u = +!s;
 		t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -8659,23 +8671,23 @@ function ym(e) {
 	return !0;
 }
 // src/account/signature.ts
-var { subtle: bm } = crypto, xm = 1024, Sm = {
+var { subtle: xm } = crypto, Sm = 1024, Cm = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, Cm = {
+}, wm = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, wm = {
+}, Tm = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, Tm = {
+}, Em = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, Em = {
+}, Dm = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8702,19 +8714,19 @@ var { subtle: bm } = crypto, xm = 1024, Sm = {
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function Dm(e) {
+function Om(e) {
 	if (!e) throw w();
 	let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
-	switch (um(r)) {
+	switch (dm(r)) {
 		case "1.2.840.10045.2.1":
-			a = Sm[um(i)];
+			a = Cm[dm(i)];
 			break;
 		case "1.3.101.112":
 			a = "Ed25519";
 			break;
 		case "1.2.840.113549.1.1.1": {
-			let [e] = X(lm(Z(n, Y.bits).slice(1))[0], Y.sequence);
-			Om(Z(e, Y.integer)) >= xm && (a = "RSA");
+			let [e] = X(um(Z(n, Y.bits).slice(1))[0], Y.sequence);
+			km(Z(e, Y.integer)) >= Sm && (a = "RSA");
 		}
 	}
 	return a ? {
@@ -8722,15 +8734,15 @@ function Dm(e) {
 		kind: a
 	} : null;
 }
-function Om(e) {
+function km(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function km(e) {
-	let [t, n] = X(e, Y.sequence);
-	return um(t) === "1.2.840.113549.1.1.10" ? Am(n) : Em[um(t)] ?? null;
-}
 function Am(e) {
+	let [t, n] = X(e, Y.sequence);
+	return dm(t) === "1.2.840.113549.1.1.10" ? jm(n) : Dm[dm(t)] ?? null;
+}
+function jm(e) {
 	let [t, n, r, i] = [
 		160,
 		161,
@@ -8738,51 +8750,51 @@ function Am(e) {
 		163
 	].map((t) => {
 		let n = X(e, Y.sequence).find((e) => e.tag === t);
-		return n && lm(n.content)[0];
+		return n && um(n.content)[0];
 	});
 	if (!t || !n || !r || i) return null;
-	let a = (e) => wm[um(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
-	return !c || um(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : pm(Z(r, Y.integer)) === Tm[c] ? {
+	let a = (e) => Tm[dm(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
+	return !c || dm(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : mm(Z(r, Y.integer)) === Em[c] ? {
 		name: "RSA-PSS",
 		hash: c
 	} : null;
 }
-function jm(e, t) {
+function Mm(e, t) {
 	let n = new Uint8Array(2 * t);
-	return X(lm(e)[0], Y.sequence).forEach((e, r) => {
+	return X(um(e)[0], Y.sequence).forEach((e, r) => {
 		let i = Z(e, Y.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw w();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function Mm({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => bm.importKey("spki", e, t, !1, ["verify"]);
+async function Nm({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => xm.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
-		case "Ed25519": return t === "Ed25519" && bm.verify(t, await a(t), i, r);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && bm.verify(n, await a({
+		case "Ed25519": return t === "Ed25519" && xm.verify(t, await a(t), i, r);
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && xm.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), jm(i, Cm[t]), r);
-		default: return t === "RSA" && bm.verify({
+		}), Mm(i, wm[t]), r);
+		default: return t === "RSA" && xm.verify({
 			name: n.name,
-			saltLength: Tm[n.hash]
+			saltLength: Em[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/account/certificate.ts
-var Nm = 100;
-function Pm(e, t, n) {
+var Pm = 100;
+function Fm(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
 			let e = Z(t, Y.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => mm.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => hm.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = pm(Z(e, Y.integer));
+			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = mm(Z(e, Y.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = X(t, Y.sequence).flatMap((e) => lm(e.content).map((t) => {
+			let e = X(t, Y.sequence).flatMap((e) => um(e.content).map((t) => {
 				let [n] = X(t, Y.sequence);
 				if (!n || e.tag !== Y.permitted && e.tag !== Y.excluded) throw w();
 				return {
@@ -8790,26 +8802,26 @@ function Pm(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => mm.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => hm.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => um(X(e, Y.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => dm(X(e, Y.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = X(t, Y.sequence).map((e) => {
 			let [t, n] = X(e, Y.sequence);
 			return {
-				issuer: um(t),
-				subject: um(n)
+				issuer: dm(t),
+				subject: dm(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = pm(e.content);
+			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = mm(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(um(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = pm(Z(t, Y.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(dm(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = mm(Z(t, Y.integer)), !0;
 		default: return !1;
 	}
 }
-function Fm(e) {
+function Im(e) {
 	let t = {
 		altNames: [],
 		subtrees: [],
@@ -8827,36 +8839,36 @@ function Fm(e) {
 		}
 	}, n = /* @__PURE__ */ new Set();
 	for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
-		let [e, ...i] = X(r, Y.sequence), a = um(e);
+		let [e, ...i] = X(r, Y.sequence), a = dm(e);
 		if (n.has(a)) throw w();
 		n.add(a);
-		let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Z(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && Pm(a, lm(s)[0], t);
+		let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Z(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && Fm(a, um(s)[0], t);
 		o && !c && (t.understood = !1);
 	}
 	return t;
 }
-function Im(e) {
-	let t = lm(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? pm(Z(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+function Lm(e) {
+	let t = um(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? mm(Z(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
 	if (t.length !== 1 || !n || o > 3 || !l || !d || !x(Z(r, Y.sequence), Z(c, Y.sequence))) throw w();
-	pm(Z(s, Y.integer));
-	let [m, h] = X(u, Y.sequence), g = Fm(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
+	mm(Z(s, Y.integer));
+	let [m, h] = X(u, Y.sequence), g = Im(o === 3 ? p.find((e) => e.tag === Y.extensions) : void 0);
 	return {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => dm(e.content)),
-		from: fm(m),
-		until: fm(h),
-		publicKey: Dm(f),
+		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => fm(e.content)),
+		from: pm(m),
+		until: pm(h),
+		publicKey: Om(f),
 		issuer: l.whole,
 		subject: d.whole,
 		selfIssued: x(l.whole, d.whole),
 		signed: n.whole,
-		scheme: km(r),
+		scheme: Am(r),
 		signature: Z(i, Y.bits).slice(1)
 	};
 }
-var Lm = {
+var Rm = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -8871,58 +8883,58 @@ var Lm = {
 		hash: "SHA-256"
 	}
 };
-async function Rm({ publicKey: e }, t, n) {
-	let r = e && Lm[e.kind];
-	return e && r ? Mm(e, r, t, n) : !1;
+async function zm({ publicKey: e }, t, n) {
+	let r = e && Rm[e.kind];
+	return e && r ? Nm(e, r, t, n) : !1;
 }
-function zm(e, t) {
+function Bm(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function Bm(e, t, n) {
-	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => hm(t.subtrees, e))) && (!n || ym(e));
+function Vm(e, t, n) {
+	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => x(e.der, t.der)) && e.every((e) => e.altNames.every((e) => gm(t.subtrees, e))) && (!n || bm(e));
 }
-async function Vm(e, t, n) {
-	let [r, ...i] = e.map(Im);
-	if (!r || !zm(r, n)) return null;
+async function Hm(e, t, n) {
+	let [r, ...i] = e.map(Lm);
+	if (!r || !Bm(r, n)) return null;
 	if (t.some((e) => x(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [Im(e)];
+			return [Lm(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => zm(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => Bm(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Nm || !Bm(e, l, o)) && await Mm(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !x(l.subject, t) || ++s > Pm || !Vm(e, l, o)) && await Nm(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/account/hpke.ts
-var Hm = new $t(), Um = new en();
-async function Wm(e, t, n, r) {
-	let { enc: i, secret: a } = await e.encapsulate(n), o = await qm(e, t, a, i).createSenderContext({
-		recipientPublicKey: Km,
+var Um = new $t(), Wm = new en();
+async function Gm(e, t, n, r) {
+	let { enc: i, secret: a } = await e.encapsulate(n), o = await Jm(e, t, a, i).createSenderContext({
+		recipientPublicKey: qm,
 		info: r
 	});
 	return a.fill(0), {
 		enc: i,
-		context: Jm(o)
+		context: Ym(o)
 	};
 }
-async function Gm(e, t, n, r, i) {
-	let a = await n.decapsulate(r), o = await qm(e, t, a, r).createRecipientContext({
-		recipientKey: Km,
+async function Km(e, t, n, r, i) {
+	let a = await n.decapsulate(r), o = await Jm(e, t, a, r).createRecipientContext({
+		recipientKey: qm,
 		enc: r,
 		info: i
 	});
-	return a.fill(0), Jm(o);
+	return a.fill(0), Ym(o);
 }
-var Km = {};
-function qm({ id: e }, t, n, r) {
+var qm = {};
+function Jm({ id: e }, t, n, r) {
 	return new kn({
 		kem: {
 			id: e,
@@ -8936,7 +8948,7 @@ function qm({ id: e }, t, n, r) {
 		aead: t
 	});
 }
-function Jm(e) {
+function Ym(e) {
 	return {
 		seal: async (t) => new Uint8Array(await e.seal(t)),
 		open: async (t) => new Uint8Array(await e.open(t)),
@@ -8944,36 +8956,36 @@ function Jm(e) {
 	};
 }
 // node_modules/@noble/hashes/sha3.js
-var Ym = BigInt(0), Xm = BigInt(1), Zm = BigInt(2), Qm = BigInt(7), $m = BigInt(256), eh = BigInt(113), th = [], nh = [], rh = [];
-for (let e = 0, t = Xm, n = 1, r = 0; e < 24; e++) {
-	[n, r] = [r, (2 * n + 3 * r) % 5], th.push(2 * (5 * r + n)), nh.push((e + 1) * (e + 2) / 2 % 64);
-	let i = Ym;
-	for (let e = 0; e < 7; e++) t = (t << Xm ^ (t >> Qm) * eh) % $m, t & Zm && (i ^= Xm << (Xm << BigInt(e)) - Xm);
-	rh.push(i);
+var Xm = BigInt(0), Zm = BigInt(1), Qm = BigInt(2), $m = BigInt(7), eh = BigInt(256), th = BigInt(113), nh = [], rh = [], ih = [];
+for (let e = 0, t = Zm, n = 1, r = 0; e < 24; e++) {
+	[n, r] = [r, (2 * n + 3 * r) % 5], nh.push(2 * (5 * r + n)), rh.push((e + 1) * (e + 2) / 2 % 64);
+	let i = Xm;
+	for (let e = 0; e < 7; e++) t = (t << Zm ^ (t >> $m) * th) % eh, t & Qm && (i ^= Zm << (Zm << BigInt(e)) - Zm);
+	ih.push(i);
 }
-var ih = $p(rh, !0), ah = ih[0], oh = ih[1], sh = (e, t, n) => n > 32 ? nm(e, t, n) : em(e, t, n), ch = (e, t, n) => n > 32 ? rm(e, t, n) : tm(e, t, n);
-function lh(e, t = 24) {
+var ah = em(ih, !0), oh = ah[0], sh = ah[1], ch = (e, t, n) => n > 32 ? rm(e, t, n) : tm(e, t, n), lh = (e, t, n) => n > 32 ? im(e, t, n) : nm(e, t, n);
+function uh(e, t = 24) {
 	let n = /* @__PURE__ */ new Uint32Array(10);
 	for (let r = 24 - t; r < 24; r++) {
 		for (let t = 0; t < 10; t++) n[t] = e[t] ^ e[t + 10] ^ e[t + 20] ^ e[t + 30] ^ e[t + 40];
 		for (let t = 0; t < 10; t += 2) {
-			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = sh(a, o, 1) ^ n[r], c = ch(a, o, 1) ^ n[r + 1];
+			let r = (t + 8) % 10, i = (t + 2) % 10, a = n[i], o = n[i + 1], s = ch(a, o, 1) ^ n[r], c = lh(a, o, 1) ^ n[r + 1];
 			for (let n = 0; n < 50; n += 10) e[t + n] ^= s, e[t + n + 1] ^= c;
 		}
 		let t = e[2], i = e[3];
 		for (let n = 0; n < 24; n++) {
-			let r = nh[n], a = sh(t, i, r), o = ch(t, i, r), s = th[n];
+			let r = rh[n], a = ch(t, i, r), o = lh(t, i, r), s = nh[n];
 			t = e[s], i = e[s + 1], e[s] = a, e[s + 1] = o;
 		}
 		for (let t = 0; t < 50; t += 10) {
 			for (let r = 0; r < 10; r++) n[r] = e[t + r];
 			for (let r = 0; r < 10; r++) e[t + r] ^= ~n[(r + 2) % 10] & n[(r + 4) % 10];
 		}
-		e[0] ^= ah[r], e[1] ^= oh[r];
+		e[0] ^= oh[r], e[1] ^= sh[r];
 	}
-	jp(n);
+	Mp(n);
 }
-var uh = class e {
+var dh = class e {
 	state;
 	pos = 0;
 	posOut = 0;
@@ -8986,17 +8998,17 @@ var uh = class e {
 	enableXOF = !1;
 	rounds;
 	constructor(e, t, n, r = !1, i = 24) {
-		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Tp(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
-		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = Ap(this.state);
+		if (this.blockLen = e, this.suffix = t, this.outputLen = n, this.enableXOF = r, this.rounds = i, Ep(n, "outputLen"), !(0 < e && e < 200)) throw Error("only keccak-f1600 function is supported");
+		this.state = /* @__PURE__ */ new Uint8Array(200), this.state32 = jp(this.state);
 	}
 	clone() {
 		return this._cloneInto();
 	}
 	keccak() {
-		Lp(this.state32), lh(this.state32, this.rounds), Lp(this.state32), this.posOut = 0, this.pos = 0;
+		Rp(this.state32), uh(this.state32, this.rounds), Rp(this.state32), this.posOut = 0, this.pos = 0;
 	}
 	update(e) {
-		Op(this), Ep(e);
+		kp(this), Dp(e);
 		let { blockLen: t, state: n } = this, r = e.length;
 		for (let i = 0; i < r;) {
 			let a = Math.min(t - this.pos, r - i);
@@ -9012,7 +9024,7 @@ var uh = class e {
 		e[n] ^= t, t & 128 && n === r - 1 && this.keccak(), e[r - 1] ^= 128, this.keccak();
 	}
 	writeInto(e) {
-		Op(this, !1), Ep(e), this.finish();
+		kp(this, !1), Dp(e), this.finish();
 		let t = this.state, { blockLen: n } = this;
 		for (let r = 0, i = e.length; r < i;) {
 			this.posOut >= n && this.keccak();
@@ -9026,51 +9038,51 @@ var uh = class e {
 		return this.writeInto(e);
 	}
 	xof(e) {
-		return Tp(e), this.xofInto(new Uint8Array(e));
+		return Ep(e), this.xofInto(new Uint8Array(e));
 	}
 	digestInto(e) {
-		if (kp(e, this), this.finished) throw Error("digest() was already called");
+		if (Ap(e, this), this.finished) throw Error("digest() was already called");
 		return this.writeInto(e), this.destroy(), e;
 	}
 	digest() {
 		return this.digestInto(new Uint8Array(this.outputLen));
 	}
 	destroy() {
-		this.destroyed = !0, jp(this.state);
+		this.destroyed = !0, Mp(this.state);
 	}
 	_cloneInto(t) {
 		let { blockLen: n, suffix: r, outputLen: i, rounds: a, enableXOF: o } = this;
 		return t ||= new e(n, r, i, o, a), t.state32.set(this.state32), t.pos = this.pos, t.posOut = this.posOut, t.finished = this.finished, t.rounds = a, t.suffix = r, t.outputLen = i, t.enableXOF = o, t.destroyed = this.destroyed, t;
 	}
-}, dh = /* @__PURE__ */ ((e, t, n, r = {}) => Rp(() => new uh(t, e, n), r))(6, 136, 32, /* @__PURE__ */ zp(8)), { subtle: fh } = crypto, ph = fh, mh = { name: "ML-KEM-768" }, hh = "raw-public", gh = async (e, t) => new Uint8Array(await fh.deriveBits({
+}, fh = /* @__PURE__ */ ((e, t, n, r = {}) => zp(() => new dh(t, e, n), r))(6, 136, 32, /* @__PURE__ */ Bp(8)), { subtle: ph } = crypto, mh = ph, hh = { name: "ML-KEM-768" }, gh = "raw-public", _h = async (e, t) => new Uint8Array(await ph.deriveBits({
 	name: "X25519",
 	public: t
-}, e, 256)), _h = async (e, t = "raw") => new Uint8Array(await fh.exportKey(t, e)), vh = new An(), yh = {
-	id: vh.id,
+}, e, 256)), vh = async (e, t = "raw") => new Uint8Array(await ph.exportKey(t, e)), yh = new An(), bh = {
+	id: yh.id,
 	async generate() {
-		let e = await fh.generateKey({
+		let e = await ph.generateKey({
 			name: "ECDH",
 			namedCurve: "P-256"
 		}, !1, ["deriveBits"]);
-		return bh(e.privateKey, await _h(e.publicKey));
+		return xh(e.privateKey, await vh(e.publicKey));
 	},
 	async encapsulate(e) {
-		let { enc: t, sharedSecret: n } = await vh.encap({ recipientPublicKey: await xh(e) });
+		let { enc: t, sharedSecret: n } = await yh.encap({ recipientPublicKey: await Sh(e) });
 		return {
 			enc: new Uint8Array(t),
 			secret: new Uint8Array(n)
 		};
 	}
 };
-function bh(e, t) {
+function xh(e, t) {
 	return {
 		publicKey: t,
 		async decapsulate(n) {
 			let r = {
 				privateKey: e,
-				publicKey: await xh(t)
+				publicKey: await Sh(t)
 			};
-			return new Uint8Array(await vh.decap({
+			return new Uint8Array(await yh.decap({
 				enc: n,
 				recipientKey: r
 			}).catch(() => {
@@ -9079,41 +9091,41 @@ function bh(e, t) {
 		}
 	};
 }
-var xh = (e) => vh.deserializePublicKey(e).catch(() => {
+var Sh = (e) => yh.deserializePublicKey(e).catch(() => {
 	throw w();
-}), Sh = 1184, Ch = 1088, wh = {
+}), Ch = 1184, wh = 1088, Th = {
 	id: 25722,
 	async generate() {
-		let [e, t] = await Promise.all([fh.generateKey(mh, !1, ["encapsulateBits", "decapsulateBits"]), fh.generateKey("X25519", !1, ["deriveBits"])]);
-		return Th(async (t) => new Uint8Array(await ph.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await _h(e.publicKey, hh), await _h(t.publicKey)));
+		let [e, t] = await Promise.all([ph.generateKey(hh, !1, ["encapsulateBits", "decapsulateBits"]), ph.generateKey("X25519", !1, ["deriveBits"])]);
+		return Eh(async (t) => new Uint8Array(await mh.decapsulateBits("ML-KEM-768", e.privateKey, t)), t.privateKey, y(await vh(e.publicKey, gh), await vh(t.publicKey)));
 	},
 	async encapsulate(e) {
 		if (e.length !== 1216) throw w();
-		let t = e.slice(Sh), [n, r, i] = await Promise.all([
-			fh.importKey(hh, e.slice(0, Sh), mh, !0, ["encapsulateBits"]).catch(() => {
+		let t = e.slice(Ch), [n, r, i] = await Promise.all([
+			ph.importKey(gh, e.slice(0, Ch), hh, !0, ["encapsulateBits"]).catch(() => {
 				throw w();
 			}),
-			fh.importKey("raw", t, "X25519", !0, []),
-			fh.generateKey("X25519", !1, ["deriveBits"])
-		]), { sharedKey: a, ciphertext: o } = await ph.encapsulateBits("ML-KEM-768", n), s = await _h(i.publicKey), c = Eh(new Uint8Array(a), await gh(i.privateKey, r), s, t);
+			ph.importKey("raw", t, "X25519", !0, []),
+			ph.generateKey("X25519", !1, ["deriveBits"])
+		]), { sharedKey: a, ciphertext: o } = await mh.encapsulateBits("ML-KEM-768", n), s = await vh(i.publicKey), c = Dh(new Uint8Array(a), await _h(i.privateKey, r), s, t);
 		return {
 			enc: y(new Uint8Array(o), s),
 			secret: c
 		};
 	}
 };
-function Th(e, t, n) {
+function Eh(e, t, n) {
 	return {
 		publicKey: n,
 		async decapsulate(r) {
 			if (r.length !== 1120) throw w();
-			let i = r.slice(Ch), a = await fh.importKey("raw", i, "X25519", !0, []);
-			return Eh(await e(r.slice(0, Ch)), await gh(t, a), i, n.slice(Sh));
+			let i = r.slice(wh), a = await ph.importKey("raw", i, "X25519", !0, []);
+			return Dh(await e(r.slice(0, wh)), await _h(t, a), i, n.slice(Ch));
 		}
 	};
 }
-function Eh(e, t, n, r) {
-	let i = y(e, t, n, r, v("\\.//^\\")), a = dh(i);
+function Dh(e, t, n, r) {
+	let i = y(e, t, n, r, v("\\.//^\\")), a = fh(i);
 	for (let n of [
 		e,
 		t,
@@ -9121,38 +9133,38 @@ function Eh(e, t, n, r) {
 	]) n.fill(0);
 	return a;
 }
-var Dh;
-function Oh() {
-	return Dh ??= wh.generate().then(() => !0, () => !1), Dh;
+var Oh;
+function kh() {
+	return Oh ??= Th.generate().then(() => !0, () => !1), Oh;
 }
 // src/account/channel.ts
-var { subtle: kh } = crypto, Ah = {
+var { subtle: Ah } = crypto, jh = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, jh = {
+}, Mh = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, Mh = 1, Nh = 204800, Ph = 7948800, Fh = 16, Ih = 25, Lh = 16, Rh = (e, t) => v(`sotto ${e} 1 ${t}`), zh = b(0, 1);
-async function Bh(e, t, n) {
+}, Nh = 1, Ph = 204800, Fh = 7948800, Ih = 16, Lh = 25, Rh = 16, zh = (e, t) => v(`sotto ${e} 1 ${t}`), Bh = b(0, 1);
+async function Vh(e, t, n) {
 	let r = new Ge(t);
-	if (r.integer(1) !== Ah.identity) throw w();
+	if (r.integer(1) !== jh.identity) throw w();
 	let a = r.bytes16(), o = r.integer(1);
 	if (o < 1 || o > 5) throw w();
 	let s = Array.from({ length: o }, () => r.bytes16()), c = r.bytes16();
 	r.end();
-	let l = await Vm(s, e.roots, n);
+	let l = await Hm(s, e.roots, n);
 	if (!l?.names.includes(e.domain)) throw new i("untrusted", "certificate not trusted for the domain");
-	if (!await Rm(l, y(Rh(e.service, "identity"), zh, a), c)) throw new i("untrusted", "invalid identity signature");
+	if (!await zm(l, y(zh(e.service, "identity"), Bh, a), c)) throw new i("untrusted", "invalid identity signature");
 	let u = new Ge(a);
-	if (u.integer(1) !== Mh) throw w();
+	if (u.integer(1) !== Nh) throw w();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -9160,7 +9172,7 @@ async function Bh(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new i("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > Ph) throw new i("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > Fh) throw new i("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -9169,38 +9181,38 @@ async function Bh(e, t, n) {
 		keys: m
 	};
 }
-async function Vh(e) {
-	if (e.keys.has(1) && await Oh()) return {
+async function Hh(e) {
+	if (e.keys.has(1) && await kh()) return {
 		suite: 1,
-		kem: wh
+		kem: Th
 	};
 	if (e.keys.has(2)) return {
 		suite: 2,
-		kem: yh
+		kem: bh
 	};
 	throw new i("untrusted", "no common cipher suite");
 }
-async function Hh(e, t, n) {
-	let r = await n.generate(), i = y(b(Ah.open, 1), b(Mh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Wm(n, Hm, e.keys.get(t), y(Rh(e.service, "open"), zh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function Uh(e, t, n) {
+	let r = await n.generate(), i = y(b(jh.open, 1), b(Nh, 1), b(t, 2), e.hash), { enc: a, context: o } = await Gm(n, Um, e.keys.get(t), y(zh(e.service, "open"), Bh, i)), s = y(i, He(a), He(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => Uh(e.service, n, r, c, s, t)
+		finish: (t) => Wh(e.service, n, r, c, s, t)
 	};
 }
-async function Uh(e, t, n, r, a, o) {
+async function Wh(e, t, n, r, a, o) {
 	let s = new Ge(o);
-	if (s.integer(1) !== Ah.accept) throw w();
-	let c = s.take(Fh), l = s.bytes16(), u = s.take(32);
+	if (s.integer(1) !== jh.accept) throw w();
+	let c = s.take(Ih), l = s.bytes16(), u = s.take(32);
 	s.end();
-	let d = await Wh(e, r, await (await Gm(t, Um, n, l, y(Rh(e, "accept"), zh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
+	let d = await Gh(e, r, await (await Km(t, Wm, n, l, y(zh(e, "accept"), Bh, await We(a), c))).export(`sotto ${e} 1 ephemeral`, 32), a, o.slice(0, -32));
 	if (!x(u, d.confirm)) throw new i("untrusted", "key confirmation failed");
-	return new Gh(e, c, d.binding, d.toService, d.toClient);
+	return new Kh(e, c, d.binding, d.toService, d.toClient);
 }
-async function Wh(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(Rh(e, "transcript"), zh, ...a)), s = Hp(cm, n, t);
+async function Gh(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await We(y(zh(e, "transcript"), Bh, ...a)), s = Up(lm, n, t);
 	for (let e of [t, n]) e.fill(0);
-	let c = (t, n) => Gp(cm, s, y(Rh(e, t), zh, o), n), l = async (e) => {
-		let t = c(`${e} key`, 32), n = await kh.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+	let c = (t, n) => Kp(lm, s, y(zh(e, t), Bh, o), n), l = async (e) => {
+		let t = c(`${e} key`, 32), n = await Ah.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: c(`${e} iv`, 12)
@@ -9213,7 +9225,7 @@ async function Wh(e, t, n, r, i) {
 	};
 	return s.fill(0), u;
 }
-var Gh = class {
+var Kh = class {
 	id;
 	binding;
 	service;
@@ -9225,15 +9237,15 @@ var Gh = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(Ah.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + Lh > Nh) throw new i("too_large");
-		return y(t, new Uint8Array(await kh.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(jh.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + Rh > Ph) throw new i("too_large");
+		return y(t, new Uint8Array(await Ah.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, Ih);
-		if (!x(t, y(b(Ah.data, 1), this.id, b(this.came++, 8)))) throw w();
+		let t = e.slice(0, Lh);
+		if (!x(t, y(b(jh.data, 1), this.id, b(this.came++, 8)))) throw w();
 		try {
-			return new Uint8Array(await kh.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Ih)));
+			return new Uint8Array(await Ah.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(Lh)));
 		} catch {
 			throw w();
 		}
@@ -9245,21 +9257,21 @@ var Gh = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(Rh(this.service, "frame"), zh, b(e, 1), n)
+			additionalData: y(zh(this.service, "frame"), Bh, b(e, 1), n)
 		};
 	}
 };
-function Kh(e) {
+function qh(e) {
 	let t = v(e), n = new Uint8Array(Math.ceil(t.length / 256) * 256).fill(32);
 	return n.set(t), n;
 }
 // src/account/line.ts
-var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
+var Jh = 2e4, Yh = 6e4, Xh = 33e5, Zh = class extends i {
 	reason;
 	constructor(e) {
-		super(e === jh.busy ? "busy" : e === jh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === Mh.busy ? "busy" : e === Mh.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, Zh = class {
+}, Qh = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -9287,7 +9299,7 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === Ah.reset) throw new Xh(t[t.length - 1] ?? 0);
+		if (t[0] === jh.reset) throw new Zh(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new i("sealed", "unexpected frame type");
 		return t;
 	}
@@ -9298,7 +9310,7 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 	close() {
 		this.socket.close();
 	}
-}, Qh = class {
+}, $h = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -9312,7 +9324,7 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < Yh;
+		return !this.over && Date.now() - this.since < Xh;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -9320,7 +9332,7 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 			this.waiting.set(String(e[this.id]), {
 				resolve: t,
 				reject: n
-			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(Kh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
+			}), clearTimeout(this.idle), this.sending = this.sending.then(async () => this.frames.send(await this.session.seal(qh(JSON.stringify(e))))).catch((e) => this.end(e instanceof i ? e : new i("interrupted", String(e))));
 		});
 	}
 	end(e) {
@@ -9331,14 +9343,14 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(Ah.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Jh));
+				let e = await this.session.open(await this.frames.expect(jh.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new i("interrupted", "idle")), Yh));
 			}
 		} catch (e) {
 			this.end(e instanceof i ? e : new i("sealed", String(e)));
 		}
 	}
-}, $h = class {
+}, eg = class {
 	way;
 	peer = null;
 	line = null;
@@ -9346,11 +9358,11 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 		this.way = e;
 	}
 	async ask(e, t) {
-		let n = Date.now() + qh;
+		let n = Date.now() + Jh;
 		for (let r = 0;; r++) {
-			let a = await eg(n, this.open()), o = a.received;
+			let a = await tg(n, this.open()), o = a.received;
 			try {
-				return await eg(n, a.ask(typeof e == "function" ? await e() : e));
+				return await tg(n, a.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof i && e.code === "network" && a.received === o && a.end(new i("interrupted", "no response")), !t || r > 0 || !(e instanceof i) || e.code !== "interrupted") throw e;
 			}
@@ -9367,25 +9379,25 @@ var qh = 2e4, Jh = 6e4, Yh = 33e5, Xh = class extends i {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof Xh) || t.reason !== jh.identity || e > 0) throw t;
+			if (!(t instanceof Zh) || t.reason !== Mh.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
 		try {
-			let e = new Zh(o);
-			await eg(Date.now() + qh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([Ah.identify])), this.peer = await Bh(n, await e.expect(Ah.identity), Date.now()));
-			let { suite: t, kem: a } = await Vh(this.peer), s = await Hh(this.peer, t, a);
+			let e = new Qh(o);
+			await tg(Date.now() + Jh, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([jh.identify])), this.peer = await Vh(n, await e.expect(jh.identity), Date.now()));
+			let { suite: t, kem: a } = await Hh(this.peer), s = await Uh(this.peer, t, a);
 			e.send(s.frame);
-			let c = new Qh(e, await s.finish(await e.expect(Ah.accept)), i);
+			let c = new $h(e, await s.finish(await e.expect(jh.accept)), i);
 			return await r?.(c), c;
 		} catch (e) {
 			throw o.close(), e;
 		}
 	}
 };
-async function eg(e, t) {
+async function tg(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new i("network", "request timed out")), Math.max(0, e - Date.now()));
 	});
@@ -9396,12 +9408,15 @@ async function eg(e, t) {
 	}
 }
 // src/account/identity.ts
-var tg = class {
+function ng(e) {
+	return e.startsWith("b_");
+}
+var rg = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new $h({
+		this.domain = e.domain, this.asking = new eg({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -9419,9 +9434,9 @@ var tg = class {
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw ng(r);
+			throw ig(r);
 		}
-		throw ng({
+		throw ig({
 			status: r,
 			headers: i,
 			body: {
@@ -9461,23 +9476,23 @@ var tg = class {
 		};
 	}
 };
-function ng({ headers: e, body: t }) {
+function ig({ headers: e, body: t }) {
 	let { code: n = "internal", detail: r = "" } = t ?? {};
 	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
-var rg = 16, ig = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, rg))));
-async function ag(e) {
-	return (await ig(e)).join(".");
+var ag = 16, og = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => S((await We(y(v(e), b(0, 1), t))).subarray(0, ag))));
+async function sg(e) {
+	return (await og(e)).join(".");
 }
-async function og({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
-	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await sg(e, n) : e, s = new tg(o, r, i);
+async function cg({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
+	let a = t ? "account" : n ? "fingerprint" : "server", o = a === "fingerprint" ? await lg(e, n) : e, s = new rg(o, r, i);
 	try {
 		let [, e = ""] = (await s.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(C(e))), r = Date.parse(t) - Date.now();
 		return {
 			service: {
 				domain: o.domain,
-				fingerprint: await ag(o),
+				fingerprint: await sg(o),
 				basis: a
 			},
 			keys: n.map(C),
@@ -9487,8 +9502,8 @@ async function og({ known: e, pinned: t, expected: n, origin: r, connect: i }) {
 		s.close();
 	}
 }
-async function sg(e, t) {
-	let n = await ig(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function lg(e, t) {
+	let n = await og(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new i("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -9496,7 +9511,7 @@ async function sg(e, t) {
 	};
 }
 // src/account/trust.ts
-async function cg(e) {
+async function ug(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -9509,9 +9524,9 @@ async function cg(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new i("network", `status ${t.status}`);
-	return lg(await t.json().catch(() => null));
+	return dg(await t.json().catch(() => null));
 }
-function lg(e) {
+function dg(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new i("internal", "no identity");
 	return {
@@ -9519,24 +9534,24 @@ function lg(e) {
 		roots: n.map((e) => C(String(e)))
 	};
 }
-function ug(e, t) {
+function fg(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => x(e, t)));
 }
-async function dg({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => fg(await We(e))))];
+async function pg({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => mg(await We(e))))];
 }
-function fg(e) {
+function mg(e) {
 	return Ue(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // sdk/src/identity.ts
-function pg(e, t) {
+function hg(e, t) {
 	let { origin: n } = new URL(e);
 	return {
 		prove: async () => null,
 		async fetchIssuer() {
-			let e = await cg((e, t) => fetch(n + String(e), t));
+			let e = await ug((e, t) => fetch(n + String(e), t));
 			if (!e) throw new i("no_accounts");
-			return og({
+			return cg({
 				known: e,
 				pinned: !1,
 				expected: t,
@@ -9546,11 +9561,11 @@ function pg(e, t) {
 	};
 }
 // sdk/src/meeting.ts
-async function mg(e) {
-	let t = new hg(e);
+async function gg(e) {
+	let t = new _g(e);
 	return await t.join(), t;
 }
-var hg = class {
+var _g = class {
 	store;
 	media;
 	publishing;
@@ -9569,7 +9584,7 @@ var hg = class {
 			microphone: r,
 			camera: i
 		};
-		let { get: c, subscribe: l, dispatch: u } = mp(ce(n, "en"), le);
+		let { get: c, subscribe: l, dispatch: u } = hp(ce(n, "en"), le);
 		this.store = {
 			get: c,
 			subscribe: l,
@@ -9581,7 +9596,7 @@ var hg = class {
 		let d = navigator.mediaCapabilities;
 		this.publishing = new Be(this.store, this.media, {
 			codec: a,
-			scalability: pp(a, d?.encodingInfo.bind(d)),
+			scalability: mp(a, d?.encodingInfo.bind(d)),
 			failed: (e, t) => this.emit("problem", {
 				source: e,
 				problem: t
@@ -9590,24 +9605,24 @@ var hg = class {
 		}), this.speakers.hidden = !0, this.sinks = new ke(this.speakers, (e) => this.store.dispatch({
 			type: "sound",
 			blocked: e
-		})), this.stay = new dp(this.store, this.publishing, this.sinks, {
+		})), this.stay = new fp(this.store, this.publishing, this.sinks, {
 			socket: Ae(e),
 			client: "sdk/1",
-			identity: pg(e, s),
+			identity: hg(e, s),
 			token: async () => typeof t == "function" ? t() : t,
 			pass: () => this.pass,
 			keep: (e, t) => {
 				this.pass = t;
 			}
-		}, $f), l((e) => {
-			this.draw(e), Sp(e.screen === "meeting"), this.emit("change", this);
+		}, ep), l((e) => {
+			this.draw(e), Cp(e.screen === "meeting"), this.emit("change", this);
 		});
 	}
 	join() {
 		return this.joining ??= this.enter();
 	}
 	async enter() {
-		this.sizes = new _p((e) => this.stay.showing(e)), this.life = new AbortController();
+		this.sizes = new vp((e) => this.stay.showing(e)), this.life = new AbortController();
 		let { signal: e } = this.life;
 		addEventListener("online", () => this.stay.networkChanged(), { signal: e }), addEventListener("pagehide", () => this.leave(), { signal: e }), document.body.append(this.speakers);
 		for (let e of ["microphone", "camera"]) this.wished[e] && this.set(e, !0);
@@ -9659,7 +9674,7 @@ var hg = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return _g(this.store.get());
+		return yg(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
@@ -9677,7 +9692,7 @@ var hg = class {
 		Ee(e, t), e === "speaker" ? this.sinks.route() : await this.publishing.reopen(e);
 	}
 	show(e, t, n = "camera") {
-		let r = gg(t, n), i = new hp(e, (t) => {
+		let r = vg(t, n), i = new gp(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.pictures.get(r)?.show("", null), this.pictures.set(r, i), t !== this.me && this.sizes?.watch(r, e, e, !1), this.draw(this.store.get()), () => {
@@ -9685,7 +9700,7 @@ var hg = class {
 		};
 	}
 	track(e, t = "camera") {
-		return this.find(xe(this.store.get()), gg(e, t))?.track ?? null;
+		return this.find(xe(this.store.get()), vg(e, t))?.track ?? null;
 	}
 	soundOn() {
 		this.sinks.resume();
@@ -9703,7 +9718,7 @@ var hg = class {
 		let n = this.store.get();
 		t(e);
 		let r = this.store.get();
-		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", _g(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
+		e.type === "event" && e.event.type !== "lobby" && this.emit(e.event.type, e.event), n.lobby !== r.lobby && this.emit("lobby", r.lobby), (n.link !== r.link || n.media !== r.media) && this.emit("connection", yg(r)), n.soundBlocked !== r.soundBlocked && this.emit("soundBlocked", r.soundBlocked), n.encryption.mode !== r.encryption.mode && r.screen === "meeting" && this.emit("encryptionMode", r.encryption);
 		for (let e of r.encryption.alarms) n.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
 		e.type === "over" && this.end(r);
 	}
@@ -9734,10 +9749,10 @@ var hg = class {
 			track: r
 		};
 	}
-}, gg = (e, t) => t === "screen" ? `${e}/screen` : e, _g = ({ link: e, media: t }) => ({
+}, vg = (e, t) => t === "screen" ? `${e}/screen` : e, yg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
-}), vg = {
+}), bg = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -9745,13 +9760,13 @@ var hg = class {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, yg = class {
+}, xg = class {
 	caller;
 	asking;
 	shown = "";
 	refused = "";
 	constructor(e, t, n, r) {
-		this.caller = n, this.asking = new $h({
+		this.caller = n, this.asking = new eg({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -9764,13 +9779,13 @@ var hg = class {
 		});
 	}
 	async createKeys(e, t) {
-		return wg(await this.ask("create", "/keys", {
+		return Eg(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Tg((await this.ask("retrieve", e)).key);
+		return Dg((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -9780,12 +9795,12 @@ var hg = class {
 		};
 	}
 	async bindKey(e, t) {
-		return Tg((await this.ask("update", e, { resourceUri: t })).key);
+		return Dg((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...xg(t),
+			...Cg(t),
 			more: !0
 		}));
 	}
@@ -9793,7 +9808,7 @@ var hg = class {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return wg(await this.ask("retrieve", `${e}/keys`, t));
+		return Eg(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -9809,10 +9824,10 @@ var hg = class {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = xg(e), n = [...t.authorizations];
+		let t = Cg(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = xg(e).authorizations;
-			if (n.push(...a), n.length > Sg) throw new i("internal", `more than ${Sg} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Cg(e).authorizations;
+			if (n.push(...a), n.length > wg) throw new i("internal", `more than ${wg} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -9840,7 +9855,7 @@ var hg = class {
 			requestId: Tr(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), bg(await this.reach(t))) : bg(n);
+		return n.status === 499 ? (this.asking.close(), Sg(await this.reach(t))) : Sg(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -9865,22 +9880,22 @@ var hg = class {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", bg(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", Sg(o), this.shown = i;
 	}
 };
-function bg(e) {
+function Sg(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	throw new i(vg[t] ?? "internal", String(e.reason ?? ""));
+	throw new i(bg[t] ?? "internal", String(e.reason ?? ""));
 }
-var xg = (e) => ({
-	...Cg,
+var Cg = (e) => ({
+	...Tg,
 	...e.resource
-}), Sg = 5e4, Cg = {
+}), wg = 5e4, Tg = {
 	keyUris: [],
 	authorizations: []
-}, wg = (e) => Promise.all((e.keys ?? []).map(Tg));
-async function Tg(e) {
+}, Eg = (e) => Promise.all((e.keys ?? []).map(Dg));
+async function Dg(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -9888,16 +9903,16 @@ async function Tg(e) {
 	};
 }
 // src/account/agent.ts
-var Eg = {
+var Og = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Dg = 1e4, Og = 3e4, kg = 6e5, Ag = class {
+}, kg = 1e4, Ag = 3e4, jg = 6e5, Mg = class {
 	with;
-	state = Eg;
+	state = Og;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -9929,6 +9944,12 @@ var Eg = {
 			body: r,
 			device: n
 		}), n);
+	}
+	async signInWithKey(e, t) {
+		await this.begin(await this.request("POST", "/v1/session/key", {
+			body: { id: e },
+			device: t
+		}), t);
 	}
 	async signUp({ code: e, ...t }) {
 		let n = await br(), r = {
@@ -9992,7 +10013,7 @@ var Eg = {
 		});
 	}
 	async invite(e) {
-		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await jg(r)).join(".");
+		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Ng(r)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: t,
@@ -10003,8 +10024,8 @@ var Eg = {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await jg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => fg(C(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await Ng(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => mg(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
@@ -10024,11 +10045,11 @@ var Eg = {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + kg ? null : Or(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + jg ? null : kr(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
-		return og({
+		return cg({
 			known: t ?? await this.learn(),
 			pinned: t !== void 0,
 			expected: e,
@@ -10037,11 +10058,11 @@ var Eg = {
 		});
 	}
 	async check() {
-		!this.kept || Date.now() - this.checked < Dg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+		!this.kept || Date.now() - this.checked < kg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
 	}
 	async active() {
 		let e = Date.now();
-		!this.kept?.grant.idleSeconds || e - this.kept.seen < Og || await this.keep({
+		!this.kept?.grant.idleSeconds || e - this.kept.seen < Ag || await this.keep({
 			...this.kept,
 			seen: e
 		});
@@ -10058,7 +10079,7 @@ var Eg = {
 	async openKms() {
 		let { grant: e, device: t } = await this.fresh(), { kms: n } = await this.organisation(e.user.email);
 		if (!n) throw new i("no_keys");
-		return new yg(lg(n), this.with.origin, {
+		return new xg(dg(n), this.with.origin, {
 			id: e.device.id,
 			device: t,
 			token: async (e = "") => {
@@ -10078,16 +10099,16 @@ var Eg = {
 		}), this.learning);
 	}
 	async ask() {
-		let e = await cg(this.with.fetch);
+		let e = await ug(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new i("no_accounts");
 		this.known || this.trust(e);
 		let t = this.known;
-		return ug(t, e) || await this.doubt(await dg(t), e), this.show({ service: "there" }), t;
+		return fg(t, e) || await this.doubt(await pg(t), e), this.show({ service: "there" }), t;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await dg(t)
+			offered: await pg(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -10097,7 +10118,7 @@ var Eg = {
 	async request(e, t, n = {}) {
 		let r = await this.learn();
 		if (this.state.changed) throw new i("identity_changed");
-		return this.identity ??= new tg(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new rg(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n) {
 		let r = ({ grant: r, device: i }) => this.request(e, t, {
@@ -10137,13 +10158,16 @@ var Eg = {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		return Mg(await this.request("POST", "/v1/session/refresh", {
+		return ng(e.user.id) ? Pg(await this.request("POST", "/v1/session/key", {
+			body: { id: e.user.id },
+			device: t
+		}), t, n) : Pg(await this.request("POST", "/v1/session/refresh", {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, n);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Mg(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Pg(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -10163,7 +10187,7 @@ var Eg = {
 		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
 		this.timer = setTimeout(() => {
 			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
-				this.timer = setTimeout(() => this.plan(), Dg);
+				this.timer = setTimeout(() => this.plan(), kg);
 			});
 		}, Math.max(0, Math.min(e, r) - Date.now()));
 	}
@@ -10171,7 +10195,7 @@ var Eg = {
 		let e = await this.with.vault.get("trust");
 		this.state = {
 			...this.state,
-			fingerprint: e ? await ag(e) : ""
+			fingerprint: e ? await sg(e) : ""
 		};
 	}
 	show(e) {
@@ -10180,8 +10204,8 @@ var Eg = {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, jg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
-function Mg(e, t, n) {
+}, Ng = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function Pg(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -10189,55 +10213,35 @@ function Mg(e, t, n) {
 		renewAt: Date.now() + 800 * e.expiresIn
 	};
 }
-// src/account/name.ts
-var Ng = [
-	[/Edg(A|iOS)?\//, "Edge"],
-	[/OPR\//, "Opera"],
-	[/Firefox\/|FxiOS\//, "Firefox"],
-	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
-	[/Safari\//, "Safari"]
-], Pg = [
-	[/iPhone/, "iPhone"],
-	[/iPad/, "iPad"],
-	[/Android/, "Android"],
-	[/CrOS/, "ChromeOS"],
-	[/Windows/, "Windows"],
-	[/Mac OS X/, "macOS"],
-	[/Linux/, "Linux"]
-];
-function Fg(e) {
-	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Ng), t(Pg)].filter(Boolean).join(" · ");
-}
 // src/account/vault.ts
-var Ig = "account";
-async function Lg(e = "sotto") {
+var Fg = "account";
+async function Ig(e = "sotto") {
 	try {
 		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Ig), zg(await Rg(t));
+		return t.onupgradeneeded = () => t.result.createObjectStore(Fg), Rg(await Lg(t));
 	} catch {
-		return Bg();
+		return zg();
 	}
 }
-function Rg(e) {
+function Lg(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function zg(e) {
+function Rg(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Ig, "readwrite", { durability: "strict" });
-		t(i.objectStore(Ig)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	}), n = Bg();
+		let i = e.transaction(Fg, "readwrite", { durability: "strict" });
+		t(i.objectStore(Fg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}), n = zg();
 	return {
-		get: async (t) => await n.get(t) ?? Rg(e.transaction(Ig).objectStore(Ig).get(t)),
+		get: async (t) => await n.get(t) ?? Lg(e.transaction(Fg).objectStore(Fg).get(t)),
 		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
 		delete: async (e) => {
 			await n.delete(e), await t((t) => t.delete(e));
 		}
 	};
 }
-function Bg() {
+function zg() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -10249,8 +10253,28 @@ function Bg() {
 		}
 	};
 }
+// src/account/name.ts
+var Bg = [
+	[/Edg(A|iOS)?\//, "Edge"],
+	[/OPR\//, "Opera"],
+	[/Firefox\/|FxiOS\//, "Firefox"],
+	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
+	[/Safari\//, "Safari"]
+], Vg = [
+	[/iPhone/, "iPhone"],
+	[/iPad/, "iPad"],
+	[/Android/, "Android"],
+	[/CrOS/, "ChromeOS"],
+	[/Windows/, "Windows"],
+	[/Mac OS X/, "macOS"],
+	[/Linux/, "Linux"]
+];
+function Hg(e) {
+	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
+	return [t(Bg), t(Vg)].filter(Boolean).join(" · ");
+}
 // src/messaging/wire.ts
-var Vg = "/api/v1/messaging", Hg = 65536, Ug = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Wg = (e) => e.slice(e.lastIndexOf("@") + 1), Gg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Kg = 3e3, qg = 5e3, Jg = (e, t) => `${e}/${t}`, Yg = class {
+var Ug = "/api/v1/messaging", Wg = 65536, Gg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Kg = (e) => e.slice(e.lastIndexOf("@") + 1), qg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Jg = 3e3, Yg = 5e3, Xg = (e, t) => `${e}/${t}`, Zg = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10264,17 +10288,17 @@ var Vg = "/api/v1/messaging", Hg = 65536, Ug = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Jg(e, t),
+			key: Xg(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Kg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Jg || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Jg(e, t))?.keys() ?? []];
+		return [...this.typists.get(Xg(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10297,13 +10321,13 @@ var Vg = "/api/v1/messaging", Hg = 65536, Ug = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Jg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), qg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Xg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Yg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Xg = 3e4, Zg = 4e3, Qg = 6, $g = /* @__PURE__ */ new Set([
+}, Qg = 3e4, $g = 4e3, e_ = 6, t_ = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10312,19 +10336,19 @@ var Vg = "/api/v1/messaging", Hg = 65536, Ug = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), e_ = (e, t) => a(e).code === t, t_ = (e) => $g.has(a(e).code);
-function n_(e) {
-	return Math.min(200 * 2 ** e, Zg) * (.5 + Math.random() / 2);
+]), n_ = (e, t) => a(e).code === t, r_ = (e) => t_.has(a(e).code);
+function i_(e) {
+	return Math.min(200 * 2 ** e, $g) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!t_(e) || t + 1 === Qg) throw e;
-		await new Promise((e) => setTimeout(e, n_(t)));
+		if (!r_(e) || t + 1 === e_) throw e;
+		await new Promise((e) => setTimeout(e, i_(t)));
 	}
 }
-var r_ = class {
+var a_ = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -10345,8 +10369,8 @@ var r_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Vg + t, {
-			signal: AbortSignal.timeout(Xg),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ug + t, {
+			signal: AbortSignal.timeout(Qg),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10367,7 +10391,7 @@ var r_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Vg + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Ug + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10377,21 +10401,21 @@ var r_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, i_ = 200, a_ = 320, o_ = 16, s_ = 5e3, c_ = class {
+}, o_ = 200, s_ = 320, c_ = 16, l_ = 5e3, u_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Wg(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Kg(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= a_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += i_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + i_)))));
+		let t = e.filter((e) => e.length <= s_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += o_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + o_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10401,13 +10425,13 @@ var r_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Wg)])].slice(0, o_), n = (e) => t.indexOf(Wg(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Kg)])].slice(0, c_), n = (e) => t.indexOf(Kg(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, s_));
+			}, l_));
 		}
 	}
 	remember(e) {
@@ -10424,8 +10448,8 @@ var r_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, l_ = 2 ** 31, u_ = 4 << 20, d_ = 12, f_ = 255, p_ = (e) => Math.max(1, Math.ceil(e / u_));
-function m_(e) {
+}, d_ = 2 ** 31, f_ = 4 << 20, p_ = 12, m_ = 255, h_ = (e) => Math.max(1, Math.ceil(e / f_));
+function g_(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10433,71 +10457,71 @@ function m_(e) {
 		size: e
 	};
 }
-function h_(e = []) {
+function __(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function g_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > f_ ? [
+function v_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > m_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var __ = (e) => typeof e == "object" && e ? e : {}, v_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function y_(e) {
-	let { id: t, key: n, size: r } = __(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && v_(r, 0, l_) ? {
+var y_ = (e) => typeof e == "object" && e ? e : {}, b_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function x_(e) {
+	let { id: t, key: n, size: r } = y_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && b_(r, 0, d_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function b_(e) {
-	let [t, { width: n, height: r }] = [y_(e), __(e)];
-	return t && t.size <= 524288 && v_(n, 1, 1024) && v_(r, 1, 1024) ? {
+function S_(e) {
+	let [t, { width: n, height: r }] = [x_(e), y_(e)];
+	return t && t.size <= 524288 && b_(n, 1, 1024) && b_(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function x_(e) {
+function C_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = __(e), [i, a] = [y_(e), b_(r)];
+		let { name: t, type: n, preview: r } = y_(e), [i, a] = [x_(e), S_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: g_(t),
+			name: v_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function S_({ id: e, size: t }, n) {
+function w_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var C_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function w_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(d_));
+var T_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function E_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(p_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: S_(e, t)
-	}, await C_(e, "encrypt"), n)));
+		additionalData: w_(e, t)
+	}, await T_(e, "encrypt"), n)));
 }
-async function T_(e, t, n) {
+async function D_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, d_),
-		additionalData: S_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await C_(e, "decrypt"), n.subarray(d_)).catch(() => null);
+		iv: n.subarray(0, p_),
+		additionalData: w_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await T_(e, "decrypt"), n.subarray(p_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var E_ = "sotto messaging 1", D_ = 128, O_ = 12, k_ = 16, A_ = 64;
-function j_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var O_ = "sotto messaging 1", k_ = 128, A_ = 12, j_ = 16, M_ = 64;
+function N_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		E_,
+		O_,
 		e,
 		t,
 		n,
@@ -10505,34 +10529,34 @@ function j_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function M_(e) {
+function P_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${E_} content`)
+		info: v(`${O_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function N_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / D_) * D_).fill(32);
+function F_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / k_) * k_).fill(32);
 	return n.set(t), n;
 }
-function P_(e) {
-	return O_ + N_(e).length + k_;
+function I_(e) {
+	return A_ + F_(e).length + j_;
 }
-async function F_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(O_)), i = await crypto.subtle.encrypt({
+async function L_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(A_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: j_(t)
-	}, e, N_(n));
+		additionalData: N_(t)
+	}, e, F_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function I_(e) {
+function R_(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -10541,48 +10565,48 @@ function I_(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > A_) return null;
+		if ("[{".includes(e) && ++r > M_) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function L_(e, t, n) {
+async function z_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, O_),
-			additionalData: j_(t)
+			iv: r.subarray(0, A_),
+			additionalData: N_(t)
 		};
-		return I_(await crypto.subtle.decrypt(i, e, r.subarray(O_)));
+		return R_(await crypto.subtle.decrypt(i, e, r.subarray(A_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var R_ = 32, z_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function B_(e) {
+var B_ = 32, V_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function H_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = x_(e.files);
+	let i = C_(e.files);
 	return {
 		text: t,
-		mentions: z_(n),
+		mentions: V_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function V_(e) {
-	if (P_(e) > 65536) throw new i("too_large", `a message has at most ${Hg} bytes of ciphertext`);
+function U_(e) {
+	if (I_(e) > 65536) throw new i("too_large", `a message has at most ${Wg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function H_(e) {
+function W_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function U_(e, t, n) {
+async function G_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10592,14 +10616,14 @@ async function U_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: z_((await e.open({
-			...H_(n),
+		emoji: V_((await e.open({
+			...W_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= R_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = B_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= B_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = H_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10618,9 +10642,9 @@ async function U_(e, t, n) {
 	};
 }
 // src/messaging/zip.ts
-var W_ = 65535, G_ = 4294967295, K_ = 20, q_ = 45, J_ = 8, Y_ = 2056, X_;
-function Z_(e, t) {
-	let n = X_ ??= Int32Array.from({ length: 256 }, (e, t) => {
+var K_ = 65535, q_ = 4294967295, J_ = 20, Y_ = 45, X_ = 8, Z_ = 2056, Q_;
+function $_(e, t) {
+	let n = Q_ ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -10628,7 +10652,7 @@ function Z_(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Q_(e) {
+function ev(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -10638,7 +10662,7 @@ function Q_(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* $_(e) {
+async function* tv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -10646,41 +10670,41 @@ async function* $_(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* ev(e, t) {
-	let n = $(2, Y_, J_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* nv(e, t) {
+	let n = $(2, Z_, X_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, K_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, J_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Z_(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = $_(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of $_(Q_(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= G_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of tv(ev(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= q_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= G_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? q_ : K_;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, G_)), e, f)), a += o.length + l + d.length;
+		let f = a >= q_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Y_ : J_;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, q_)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield tv(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield rv(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function tv(e, t, n) {
-	let r = Math.min(e, W_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, G_), Math.min(n, G_)), $(2, 0));
-	return e < W_ && t < G_ && n < G_ ? i : y($(4, 101075792), $(8, 44), $(2, q_, q_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function rv(e, t, n) {
+	let r = Math.min(e, K_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, q_), Math.min(n, q_)), $(2, 0));
+	return e < K_ && t < q_ && n < q_ ? i : y($(4, 101075792), $(8, 44), $(2, Y_, Y_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var nv = 1, rv = "the content cannot be decrypted";
-function iv(e) {
+var iv = 1, av = "the content cannot be decrypted";
+function ov(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var av = (e) => e.length > 0 ? e : void 0;
-async function* ov(e, t = []) {
+var sv = (e) => e.length > 0 ? e : void 0;
+async function* cv(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var sv = class {
+var lv = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -10690,7 +10714,7 @@ var sv = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Q_(ev(this.listEntries(e, t), this.started));
+		return ev(nv(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -10718,7 +10742,7 @@ var sv = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: ov(a, n)
+					content: cv(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -10728,7 +10752,7 @@ var sv = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: nv,
+			format: iv,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -10736,7 +10760,7 @@ var sv = class {
 		};
 		yield {
 			name: "export.json",
-			content: ov({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: cv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -10747,11 +10771,11 @@ var sv = class {
 			Object.assign(t, {
 				title: a || void 0,
 				peer: s || void 0,
-				error: o ? rv : void 0
+				error: o ? av : void 0
 			}), t.members = (await e.members.list()).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
 			for (let a = 0, o = !0; o;) {
-				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => U_(i, e.resource, t))));
+				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => G_(i, e.resource, t))));
 				yield v(c.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += c.length, a = c.at(-1)?.sequence ?? 0, o = s.more && c.length > 0;
 			}
 		} catch (e) {
@@ -10761,10 +10785,10 @@ var sv = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* $_(e.files.open(t));
+			yield* tv(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (t_(e) || t === "unauthorized") throw e;
+			if (r_(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -10774,7 +10798,7 @@ var sv = class {
 		for (let e of a === "text" ? [o] : [o, ...f]) this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let m = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${iv(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ov(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -10792,13 +10816,13 @@ var sv = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: av(f),
+			accounts: sv(f),
 			reactions: p.size > 0 ? Object.fromEntries(p) : void 0,
-			files: av(m),
-			error: t.unreadable ? rv : void 0
+			files: sv(m),
+			error: t.unreadable ? av : void 0
 		};
 	}
-}, cv = class {
+}, uv = class {
 	space;
 	transport;
 	report;
@@ -10845,12 +10869,12 @@ var sv = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, lv = /* @__PURE__ */ new Set([
+}, dv = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), uv = class {
+]), fv = class {
 	store;
 	submit;
 	changed;
@@ -10896,7 +10920,7 @@ var sv = class {
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (t_(e) || lv.has(n)) throw e;
+				if (r_(e) || dv.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10912,16 +10936,16 @@ var sv = class {
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, n_(t.failures++));
+		}, i_(t.failures++));
 	}
-}, dv = class {
+}, pv = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw e_(e, "not_found") ? new i("no_push") : e;
+			throw n_(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -10940,15 +10964,15 @@ var sv = class {
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!e_(e, "not_found")) throw e;
+			if (!n_(e, "not_found")) throw e;
 		});
 	}
-}, fv = "[\\p{Script=Latin}\\p{Nd}]", pv = RegExp(`^${fv}`, "u"), mv = RegExp(`${fv}$`, "u"), hv = /[^][\p{M}\uff9e\uff9f]*/gu, gv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), _v = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function vv(e, t) {
-	let n = t.map(gv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (pv.test(e) ? `(?<!${fv})` : "") + _v(e) + (mv.test(e) ? `(?!${fv})` : ""));
+}, mv = "[\\p{Script=Latin}\\p{Nd}]", hv = RegExp(`^${mv}`, "u"), gv = RegExp(`${mv}$`, "u"), _v = /[^][\p{M}\uff9e\uff9f]*/gu, vv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), yv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function bv(e, t) {
+	let n = t.map(vv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (hv.test(e) ? `(?<!${mv})` : "") + yv(e) + (gv.test(e) ? `(?!${mv})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(hv)) for (r += gv(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(_v)) for (r += vv(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -10962,32 +10986,32 @@ function vv(e, t) {
 	}
 	return a;
 }
-function yv(e, t) {
-	let n = gv(e), r = gv(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (pv.test(e) ? `(?<!${fv})` : "") + _v(e) + (mv.test(e) ? `${fv}*` : "");
+function xv(e, t) {
+	let n = vv(e), r = vv(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (hv.test(e) ? `(?<!${mv})` : "") + yv(e) + (gv.test(e) ? `${mv}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var bv = 1024, xv = 50;
-async function Sv(e, t, n) {
+var Sv = 1024, Cv = 50;
+async function wv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > bv) throw new i("too_large", `a query has at most ${bv} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > xv) throw new i("bad_request", `limit must be 1 to ${xv}`);
+	if (new TextEncoder().encode(r).length > Sv) throw new i("too_large", `a query has at most ${Sv} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Cv) throw new i("bad_request", `limit must be 1 to ${Cv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return wv(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Ev(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Cv(e, t, {
+		if ((await e.list()).includes("search")) return await Tv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!e_(e, "no_consent")) throw e;
+		if (!n_(e, "no_consent")) throw e;
 	}
-	return wv(t, n, a);
+	return Ev(t, n, a);
 }
-async function Cv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Tv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -11009,12 +11033,12 @@ async function Cv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function wv(e, t, n) {
+function Ev(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = yv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = xv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -11031,7 +11055,7 @@ function wv(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Tv = 429e5, Ev = class {
+var Dv = 429e5, Ov = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -11042,7 +11066,7 @@ var Tv = 429e5, Ev = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => e_(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => n_(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -11052,7 +11076,7 @@ var Tv = 429e5, Ev = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Tv) throw new i("stale_channel");
+			if (s < 0 || s > Dv) throw new i("stale_channel");
 			let c = Tr(), f = {
 				resource: l,
 				key: u,
@@ -11079,7 +11103,7 @@ var Tv = 429e5, Ev = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw e_(e, "stale_channel") && c(), e;
+			throw n_(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -11093,7 +11117,7 @@ var Tv = 429e5, Ev = class {
 			createdAt: Date.now()
 		};
 	}
-}, Dv = "/events", Ov = 2e4, kv = 3e4, Av = class {
+}, kv = "/events", Av = 2e4, jv = 3e4, Mv = class {
 	url;
 	transport;
 	listener;
@@ -11104,7 +11128,7 @@ var Tv = 429e5, Ev = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Vg + Dv, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Ug + kv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -11112,7 +11136,7 @@ var Tv = 429e5, Ev = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Ov, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Av, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -11129,12 +11153,12 @@ var Tv = 429e5, Ev = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(n_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(i_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Ov, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Dv, e).catch(() => null);
+		this.schedule(Av, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", kv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -11145,43 +11169,43 @@ var Tv = 429e5, Ev = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(n_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(i_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(kv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(jv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, jv = 6e5;
-async function Mv({ signal: e, waiting: t }, n) {
+}, Nv = 6e5;
+async function Pv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(jv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Nv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!t_(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, n_(r)));
+		if (!r_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, i_(r)));
 	}
 	throw new i("cancelled");
 }
-var Nv = class {
+var Fv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Mv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Pv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * u_)), s >= p_(e.size)) return;
-			let o = await t.slice(s * u_, (s + 1) * u_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * f_)), s >= h_(e.size)) return;
+			let o = await t.slice(s * f_, (s + 1) * f_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await w_(e, s, o);
-			await Mv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await E_(e, s, o);
+			await Pv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -11189,27 +11213,27 @@ var Nv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Mv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Pv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return T_(e, t, new Uint8Array(r));
+		return D_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Pv = "image/jpeg", Fv = 640, Iv = .8, Lv = 50 << 20;
-async function Rv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Lv) return null;
+}, Iv = "image/jpeg", Lv = 640, Rv = .8, zv = 50 << 20;
+async function Bv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > zv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Fv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Lv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Pv,
-				quality: Iv
+				type: Iv,
+				quality: Rv
 			})
 		};
 	} catch {
@@ -11218,7 +11242,7 @@ async function Rv(e) {
 		t?.close();
 	}
 }
-function zv(e) {
+function Vv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11237,7 +11261,7 @@ function zv(e) {
 	return null;
 }
 // src/messaging/upload.ts
-var Bv = class {
+var Hv = class {
 	name;
 	size;
 	host;
@@ -11252,7 +11276,7 @@ var Bv = class {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = g_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = v_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11292,10 +11316,10 @@ var Bv = class {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > l_) throw new i("file_too_large", `a file has at most ${l_} bytes`);
-		let r = await this.storeFile(e), a = await Rv(this.source);
+		if (this.size > d_) throw new i("file_too_large", `a file has at most ${d_} bytes`);
+		let r = await this.storeFile(e), a = await Bv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...m_(a.image.size),
+			...g_(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11310,16 +11334,16 @@ var Bv = class {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!e_(e, "upload_missing")) throw e;
+			if (!n_(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = m_(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = g_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, Vv = "sotto.upload ", Hv = 1728e5, Uv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, Uv = "sotto.upload ", Wv = 1728e5, Gv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Wv = class {
+]), Kv = class {
 	backend;
 	writer;
 	resource;
@@ -11330,15 +11354,15 @@ var Bv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Vv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Uv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Hv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Wv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Uv(e) ? y_(i) : null;
+					}, a.sealed), o = i?.source === Gv(e) ? x_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11352,9 +11376,9 @@ var Bv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Uv(t)
+					source: Gv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(Vv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(Uv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11365,28 +11389,28 @@ var Bv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(Vv + e);
+			localStorage.removeItem(Uv + e);
 		} catch {}
 	}
-}, Gv = 50, Kv = 3e5, qv = class {
+}, qv = 50, Jv = 3e5, Yv = class {
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
 		this.host = {
 			changed: n,
-			chunks: new Nv(t, r.id),
-			log: new Wv(e, i, Gg(r)),
+			chunks: new Fv(t, r.id),
+			log: new Kv(e, i, qg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new Bv(this.host, e);
+		return new Hv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === p_(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === h_(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11394,9 +11418,9 @@ var Bv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Kv) }), r = zv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Jv) }), r = Vv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Pv });
+		let a = new Blob([n], { type: Iv });
 		return this.cachePreview(e.id, a), a;
 	}
 	noteQueued(e = []) {
@@ -11404,13 +11428,13 @@ var Bv = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Gv && this.previews.delete(n);
+		n && this.previews.size > qv && this.previews.delete(n);
 	}
-}, Jv = 1e4;
-function Yv({ authId: e }, t) {
+}, Xv = 1e4;
+function Zv({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Xv = class {
+var Qv = class {
 	services;
 	space;
 	repairMembers;
@@ -11424,14 +11448,14 @@ var Xv = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Gg(this.space),
+				resource: qg(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw e_(e, "stale_epoch") && this.forgetKey(), e;
+				throw n_(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11440,20 +11464,20 @@ var Xv = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Jv) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < Xv) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Wg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Gg(t)), c = t.domain === Wg(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Gg(t)));
+		if (t.peer && ![t.peer, r.account].map(Kg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(qg(t)), c = t.domain === Kg(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(qg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Yv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Zv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, Zv = class {
+}, $v = class {
 	services;
 	space;
 	writer;
@@ -11471,12 +11495,12 @@ var Xv = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = Wg(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Wg(t) !== e) ?? !1;
+		let e = Kg(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Kg(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: Yv(e, this.space),
+			account: Zv(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11498,7 +11522,7 @@ var Xv = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !e_(n, e)) throw n;
+			if (!t || !n_(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11506,21 +11530,21 @@ var Xv = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Wg(this.services.backend.account);
+		return this.space.domain !== Kg(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) Wg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) Kg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(Gg(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(qg(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
@@ -11534,22 +11558,22 @@ var Xv = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => Yv(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(Gg(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => Zv(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(qg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!t_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!r_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let n = (await t.resource(Gg(this.space))).authorizations.find((t) => Yv(t, this.space) === e);
+			let n = (await t.resource(qg(this.space))).authorizations.find((t) => Zv(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11557,10 +11581,10 @@ var Xv = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Wg(e.account) === this.space.domain);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Kg(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, Qv = class {
+}, ey = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11608,7 +11632,7 @@ var Xv = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, $v = class {
+}, ty = class {
 	id;
 	resource;
 	members;
@@ -11625,10 +11649,10 @@ var Xv = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Gg(t), this.path = `/spaces/${t.id}`, this.writer = new Xv(e, t, () => this.members.list()), this.members = new Zv(e, t, this.writer), this.files = new qv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = qg(t), this.path = `/spaces/${t.id}`, this.writer = new Qv(e, t, () => this.members.list()), this.members = new $v(e, t, this.writer), this.files = new Yv(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Wg(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Kg(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -11649,7 +11673,7 @@ var Xv = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new Qv((t) => this.history({
+		let t = this.timelines.get(e) ?? new ey((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11670,7 +11694,7 @@ var Xv = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		V_(n);
+		U_(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -11692,7 +11716,7 @@ var Xv = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(H_(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(W_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11723,7 +11747,7 @@ var Xv = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: h_(n.files)
+			files: __(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11762,7 +11786,7 @@ var Xv = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => U_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => G_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11789,10 +11813,10 @@ var Xv = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, ey = (e) => e.map((e) => ({
+}, ny = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), ty = class e {
+})), ry = class e {
 	account;
 	directory;
 	outbox;
@@ -11816,20 +11840,20 @@ var Xv = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new r_(e),
+			transport: new a_(e),
 			changed: t
-		}, this.channel = new Ev(this.services), this.push = new dv(this.services.transport), this.directory = new c_(this.services), this.outbox = new uv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Av(e.origin, this.services.transport, {
+		}, this.channel = new Ov(this.services), this.push = new pv(this.services.transport), this.directory = new u_(this.services), this.outbox = new fv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Mv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Yg(this.socket, t);
+		}), this.activity = new Zg(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw e_(e, "not_found") ? new i("no_messaging") : e;
+			throw n_(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -11863,7 +11887,7 @@ var Xv = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: ey(t)
+			members: ny(t)
 		});
 	}
 	async openDirect(e) {
@@ -11877,11 +11901,11 @@ var Xv = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: ey([e])
+			members: ny([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		V_(n);
+		U_(n);
 		let r = Tr();
 		return await this.outbox.add({
 			id: r,
@@ -11892,10 +11916,10 @@ var Xv = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Sv(this.channel, this.spaces, e);
+		return wv(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new sv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new lv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11936,8 +11960,8 @@ var Xv = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Ug(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new $v(this.services, e), r = new cv(n, this.started ? {
+		if (!Gg(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new ty(this.services, e), r = new uv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -11974,11 +11998,11 @@ var Xv = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), n_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), i_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			e_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			n_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -11994,7 +12018,7 @@ var Xv = class {
 			}
 		}
 	}
-}, ny = 4096, ry = class {
+}, iy = 4096, ay = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -12005,7 +12029,7 @@ var Xv = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await F_(n, e, t)
+			data: await L_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -12013,7 +12037,7 @@ var Xv = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && L_(r, n, t.data);
+		return r && z_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -12021,9 +12045,9 @@ var Xv = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= ny && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= iy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await M_(t)
+			key: await P_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -12033,7 +12057,7 @@ var Xv = class {
 			throw t;
 		}
 	}
-}, iy = class {
+}, oy = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -12093,48 +12117,76 @@ var Xv = class {
 	}
 };
 // sdk/src/messaging.ts
-async function ay({ server: e, credentials: t, identityFingerprint: n }) {
-	let { origin: r } = new URL(e), a = `sotto ${r}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(r + String(e), t), c = await Lg(a);
-	if (n) {
-		let e = await c.get("trust") ?? await cg(s);
-		if (!e) throw new i("no_accounts");
-		await c.put("trust", await sg(e, n));
-	}
-	let l = new BroadcastChannel(a), u = {
-		state: Eg,
+async function sy({ server: e, credentials: t, identityFingerprint: n }) {
+	let { origin: r } = new URL(e), i = `sotto ${r}`, a = (e) => (t) => navigator.locks.request(`${i} ${e}`, t), o = (e, t) => fetch(r + String(e), t), s = await Ig(i);
+	n && await cy(s, o, n);
+	let c = new BroadcastChannel(i), l = {
+		state: Og,
 		device: "",
 		client: null
-	}, d = new Ag({
+	}, u = new Mg({
 		origin: r,
-		vault: c,
-		deviceName: Fg(navigator.userAgent),
-		fetch: s,
-		alone: o("account"),
-		tell: () => l.postMessage(""),
+		vault: s,
+		deviceName: Hg(navigator.userAgent),
+		fetch: o,
+		alone: a("account"),
+		tell: () => c.postMessage(""),
 		changed(e) {
-			u.state = e, e.device !== u.device && u.client?.close();
+			l.state = e, e.device !== l.device && l.client?.close();
 		}
 	});
-	if (await d.start(), l.onmessage = () => void d.reload(), await d.check(), !u.state.user) {
+	if (await u.start(), c.onmessage = () => void u.reload(), await u.check(), !l.state.user) {
 		let { email: e, password: n } = await t();
-		await d.signIn(e, n);
+		await u.signIn(e, n);
 	}
-	u.device = u.state.device;
-	let f = await ty.start({
-		origin: r,
-		agent: d,
-		account: await d.accountName(),
-		keyring: new ry(() => d.keys()),
-		outbox: new iy(c, o("outbox")),
+	l.device = l.state.device;
+	let d = await ly(r, u, s, a("outbox"));
+	l.client = d, addEventListener("online", () => d.reconnect());
+	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void u.active(), { passive: !0 });
+	return d;
+}
+async function cy(e, t, n) {
+	let r = await e.get("trust") ?? await ug(t);
+	if (!r) throw new i("no_accounts");
+	await e.put("trust", await lg(r, n));
+}
+async function ly(e, t, n, r) {
+	return ry.start({
+		origin: e,
+		agent: t,
+		account: await t.accountName(),
+		keyring: new ay(() => t.keys()),
+		outbox: new oy(n, r),
 		kms: {
-			resource: async (e) => (await d.keys()).resource(e),
-			createResource: async (e) => (await d.keys()).createResource(e),
-			authorize: async (...e) => (await d.keys()).authorize(...e),
-			deauthorize: async (e) => (await d.keys()).deauthorize(e)
+			resource: async (e) => (await t.keys()).resource(e),
+			createResource: async (e) => (await t.keys()).createResource(e),
+			authorize: async (...e) => (await t.keys()).authorize(...e),
+			deauthorize: async (e) => (await t.keys()).deauthorize(e)
 		}
 	});
-	u.client = f, addEventListener("online", () => f.reconnect());
-	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
-	return f;
 }
-export { i as Failure, hg as Meeting, r as SottoRoom, ay as connectMessaging, mg as join, vv as locateMatches };
+// sdk/src/bot.ts
+function uy() {
+	let e = Promise.resolve();
+	return (t) => {
+		let n = e.then(t);
+		return e = n.catch(() => void 0), n;
+	};
+}
+async function dy({ server: e, id: t, key: n, identityFingerprint: r }) {
+	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = zg();
+	r && await cy(o, a, r);
+	let s = null, c = new Mg({
+		origin: i,
+		vault: o,
+		deviceName: "",
+		fetch: a,
+		alone: uy(),
+		tell: () => void 0,
+		changed({ user: e }) {
+			e || s?.close();
+		}
+	});
+	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await ly(i, c, o, uy()), s;
+}
+export { i as Failure, _g as Meeting, r as SottoRoom, dy as connectBot, sy as connectMessaging, ng as isBot, gg as join, bv as locateMatches };
