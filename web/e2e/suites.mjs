@@ -31,7 +31,7 @@ export const suites = {
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['encoders.test.mjs'],
-  messaging: ['conversation.test.mjs', 'files.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
+  messaging: ['conversation.test.mjs', 'files.test.mjs', 'previews.test.mjs', 'federation.test.mjs', 'expiry.test.mjs', 'bots.test.mjs', 'search.test.mjs', 'push.test.mjs'],
   screens: ['screens.test.mjs'],
   sip: ['telephone.test.mjs'],
   // make bench

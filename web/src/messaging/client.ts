@@ -303,6 +303,8 @@ export class MessagingClient {
         return this.activity.notePresence(event.account, event.state);
       case 'typing':
         return this.activity.noteTyping(event.space, event.thread ?? 0, event.account, true);
+      case 'preview':
+        return this.getSpace(event.space)?.files.documents.noteRendered();
       case 'read':
         return this.getSpace(event.space)?.noteRead(event.account, event.sequence);
       case 'space':

@@ -4,6 +4,7 @@ import { Failure } from '../api';
 import { countChunks, maxPreviewPixels } from './attachment';
 import type { Attachment, Preview, StoredFile } from './attachment';
 import { Chunks } from './chunks';
+import { DocumentPreviews } from './documentpreview';
 import { measureJpeg, previewType } from './preview';
 import type { Services } from './services';
 import { Upload } from './upload';
@@ -18,11 +19,14 @@ const previewTimeoutMs = 300_000;
 
 /** Uploads and downloads. Both hold one chunk of 4 MiB at a time, and outlast a loss of the connection. */
 export class Files {
+  /** @internal */
+  readonly documents: DocumentPreviews;
   private readonly host: UploadHost;
   private readonly previews = new Map<string, Blob>();
 
   /** @internal */
   constructor({ backend, transport, changed }: Services, space: wire.Space, writer: Writer) {
+    this.documents = new DocumentPreviews(transport, space.id);
     this.host = {
       changed, chunks: new Chunks(transport, space.id), log: new UploadLog(backend, writer, resourceOf(space)), cachePreview: (id, image) => this.cachePreview(id, image),
     };
@@ -56,6 +60,11 @@ export class Files {
     const image = new Blob([data], { type: previewType });
     this.cachePreview(preview.id, image);
     return image;
+  }
+
+  /** Returns the first pages of a document as JPEG images; none until the organization's preview service has rendered it. */
+  fetchDocumentPreview(file: Attachment): Promise<Blob[]> {
+    return this.documents.fetchPages(file);
   }
 
   /** @internal Keeps a later upload of the same file from resuming one that a message is about to claim. */

@@ -6,10 +6,12 @@ import { m } from '../../text/messaging';
 import { h, setText } from '../../ui/dom';
 import { icon } from '../../ui/icons';
 import type { Attachment, Preview } from '../attachment';
+import { isDocument } from '../documentpreview';
 import type { Content } from '../message';
 import type { Space } from '../space';
 import { perform } from './context';
 import type { Context } from './context';
+import { attachDocumentPreview } from './documentpreview';
 import { saveFile } from './saving';
 import './files.css';
 
@@ -61,7 +63,9 @@ function renderCard(context: Context, space: Space | null, file: Attachment, sto
     });
   });
   draw();
-  return h('div', { class: 'msg-file', data: { file: file.id } }, button);
+  const card = h('div', { class: 'msg-file', data: { file: file.id } }, button);
+  if (space && stored && isDocument(file)) attachDocumentPreview(card, space, file);
+  return card;
 }
 
 /** Reserves the image's place, and fetches it when it comes into view. */
