@@ -24,7 +24,7 @@ func (d *Disclosure) append(w *writer) {
 	w.end("}")
 }
 
-func (c *cursor) disclosure(d *Disclosure) {
+func (d *Disclosure) parse(c *cursor) {
 	c.object(func(name string) {
 		switch name {
 		case "userId":

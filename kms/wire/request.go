@@ -243,7 +243,7 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 			r.After = c.integer(name, maxNumber)
 		case "disclosure":
 			r.Disclosure = &Disclosure{}
-			c.disclosure(r.Disclosure)
+			r.Disclosure.parse(&c)
 		default:
 			c.fail("unknown request member")
 		}
