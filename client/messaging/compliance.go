@@ -1,6 +1,7 @@
 package messaging
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -85,12 +86,19 @@ type Records struct {
 	Cursor  string
 }
 
-func (c Compliance) call(ctx context.Context, service, operation string, request, output any) error {
-	session, err := c.client.identity.Session(ctx)
-	if err != nil {
-		return err
+// call repeats a refused request if the token has been refreshed: it can expire during an outage.
+func (c Compliance) call(ctx context.Context, service, operation string, request, output any) (refusal error) {
+	for refused := ""; ; {
+		session, err := c.client.identity.Session(ctx)
+		if err != nil || session.CloudToken == refused {
+			return cmp.Or(err, refusal)
+		}
+		err = c.client.Services().Call(ctx, service, operation, wire.OfficerRequest[any]{Token: session.CloudToken, Request: request}, output)
+		if !hasCode(err, wire.CodeForbidden) {
+			return err
+		}
+		refused, refusal = session.CloudToken, err
 	}
-	return c.client.Services().Call(ctx, service, operation, wire.OfficerRequest[any]{Token: session.CloudToken, Request: request}, output)
 }
 
 func (c Compliance) readRecords(ctx context.Context, service, operation string, request any) (Records, error) {

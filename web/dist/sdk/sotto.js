@@ -11260,8 +11260,39 @@ function Vv(e) {
 	}
 	return null;
 }
-// src/messaging/upload.ts
-var Hv = class {
+// src/messaging/documentpreview.ts
+var Hv = 3, Uv = 20, Wv = class extends EventTarget {
+	transport;
+	space;
+	cache = /* @__PURE__ */ new Map();
+	constructor(e, t) {
+		super(), this.transport = e, this.space = t;
+	}
+	noteRendered() {
+		this.dispatchEvent(new Event("rendered"));
+	}
+	async fetchPages(e) {
+		let t = this.cache.get(e.id);
+		if (t) return t;
+		let n = await P_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, Hv);) {
+			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
+			if (!a) return [];
+			let o = await z_(n, {
+				purpose: "preview",
+				resource: "",
+				key: "",
+				sender: "",
+				message: e.id,
+				thread: r.length
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Vv(s);
+			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
+			r.push(new Blob([s], { type: Iv })), t = Number(o?.pages);
+		}
+		let [a] = this.cache.set(e.id, r).keys();
+		return a && this.cache.size > Uv && this.cache.delete(a), r;
+	}
+}, Gv = class {
 	name;
 	size;
 	host;
@@ -11339,11 +11370,11 @@ var Hv = class {
 		}
 		return this.file = g_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, Uv = "sotto.upload ", Wv = 1728e5, Gv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, Kv = "sotto.upload ", qv = 1728e5, Jv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Kv = class {
+]), Yv = class {
 	backend;
 	writer;
 	resource;
@@ -11354,15 +11385,15 @@ var Hv = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Uv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Kv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Wv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < qv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Gv(e) ? x_(i) : null;
+					}, a.sealed), o = i?.source === Jv(e) ? x_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11376,9 +11407,9 @@ var Hv = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Gv(t)
+					source: Jv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(Uv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(Kv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11389,22 +11420,23 @@ var Hv = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(Uv + e);
+			localStorage.removeItem(Kv + e);
 		} catch {}
 	}
-}, qv = 50, Jv = 3e5, Yv = class {
+}, Xv = 50, Zv = 3e5, Qv = class {
+	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.host = {
+		this.documents = new Wv(t, r.id), this.host = {
 			changed: n,
 			chunks: new Fv(t, r.id),
-			log: new Kv(e, i, qg(r)),
+			log: new Yv(e, i, qg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new Hv(this.host, e);
+		return new Gv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
@@ -11418,23 +11450,26 @@ var Hv = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Jv) }), r = Vv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Zv) }), r = Vv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
 		let a = new Blob([n], { type: Iv });
 		return this.cachePreview(e.id, a), a;
+	}
+	fetchDocumentPreview(e) {
+		return this.documents.fetchPages(e);
 	}
 	noteQueued(e = []) {
 		for (let t of e) this.host.log.remove(t);
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > qv && this.previews.delete(n);
+		n && this.previews.size > Xv && this.previews.delete(n);
 	}
-}, Xv = 1e4;
-function Zv({ authId: e }, t) {
+}, $v = 1e4;
+function ey({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var Qv = class {
+var ty = class {
 	services;
 	space;
 	repairMembers;
@@ -11464,20 +11499,20 @@ var Qv = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < Xv) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < $v) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
 		if (t.peer && ![t.peer, r.account].map(Kg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
 		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(qg(t)), c = t.domain === Kg(r.account);
 		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(qg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(Zv(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ey(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, $v = class {
+}, ny = class {
 	services;
 	space;
 	writer;
@@ -11500,7 +11535,7 @@ var Qv = class {
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: Zv(e, this.space),
+			account: ey(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11558,7 +11593,7 @@ var Qv = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => Zv(e, this.space)));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => ey(e, this.space)));
 		await Q(() => this.services.backend.kms.authorize(qg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
@@ -11573,7 +11608,7 @@ var Qv = class {
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let n = (await t.resource(qg(this.space))).authorizations.find((t) => Zv(t, this.space) === e);
+			let n = (await t.resource(qg(this.space))).authorizations.find((t) => ey(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11584,7 +11619,7 @@ var Qv = class {
 		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Kg(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, ey = class {
+}, ry = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11632,7 +11667,7 @@ var Qv = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, ty = class {
+}, iy = class {
 	id;
 	resource;
 	members;
@@ -11649,7 +11684,7 @@ var Qv = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = qg(t), this.path = `/spaces/${t.id}`, this.writer = new Qv(e, t, () => this.members.list()), this.members = new $v(e, t, this.writer), this.files = new Yv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = qg(t), this.path = `/spaces/${t.id}`, this.writer = new ty(e, t, () => this.members.list()), this.members = new ny(e, t, this.writer), this.files = new Qv(e, t, this.writer);
 	}
 	get info() {
 		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Kg(this.services.backend.account) ? "" : this.domain;
@@ -11673,7 +11708,7 @@ var Qv = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new ey((t) => this.history({
+		let t = this.timelines.get(e) ?? new ry((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11813,10 +11848,10 @@ var Qv = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, ny = (e) => e.map((e) => ({
+}, ay = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), ry = class e {
+})), oy = class e {
 	account;
 	directory;
 	outbox;
@@ -11887,7 +11922,7 @@ var Qv = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: ny(t)
+			members: ay(t)
 		});
 	}
 	async openDirect(e) {
@@ -11901,7 +11936,7 @@ var Qv = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: ny([e])
+			members: ay([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
@@ -11961,7 +11996,7 @@ var Qv = class {
 		let t = this.followers.get(e.id);
 		if (t) return t;
 		if (!Gg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new ty(this.services, e), r = new uv(n, this.started ? {
+		let n = new iy(this.services, e), r = new uv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -12010,6 +12045,7 @@ var Qv = class {
 			case "resync": return this.resync();
 			case "presence": return this.activity.notePresence(e.account, e.state);
 			case "typing": return this.activity.noteTyping(e.space, e.thread ?? 0, e.account, !0);
+			case "preview": return this.getSpace(e.space)?.files.documents.noteRendered();
 			case "read": return this.getSpace(e.space)?.noteRead(e.account, e.sequence);
 			case "space":
 			case "message": {
@@ -12018,7 +12054,7 @@ var Qv = class {
 			}
 		}
 	}
-}, iy = 4096, ay = class {
+}, sy = 4096, cy = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -12045,7 +12081,7 @@ var Qv = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= iy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= sy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
 			key: await P_(t)
 		})), i.set(e, o));
@@ -12057,7 +12093,7 @@ var Qv = class {
 			throw t;
 		}
 	}
-}, oy = class {
+}, ly = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -12117,9 +12153,9 @@ var Qv = class {
 	}
 };
 // sdk/src/messaging.ts
-async function sy({ server: e, credentials: t, identityFingerprint: n }) {
+async function uy({ server: e, credentials: t, identityFingerprint: n }) {
 	let { origin: r } = new URL(e), i = `sotto ${r}`, a = (e) => (t) => navigator.locks.request(`${i} ${e}`, t), o = (e, t) => fetch(r + String(e), t), s = await Ig(i);
-	n && await cy(s, o, n);
+	n && await dy(s, o, n);
 	let c = new BroadcastChannel(i), l = {
 		state: Og,
 		device: "",
@@ -12140,23 +12176,23 @@ async function sy({ server: e, credentials: t, identityFingerprint: n }) {
 		await u.signIn(e, n);
 	}
 	l.device = l.state.device;
-	let d = await ly(r, u, s, a("outbox"));
+	let d = await fy(r, u, s, a("outbox"));
 	l.client = d, addEventListener("online", () => d.reconnect());
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void u.active(), { passive: !0 });
 	return d;
 }
-async function cy(e, t, n) {
+async function dy(e, t, n) {
 	let r = await e.get("trust") ?? await ug(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await lg(r, n));
 }
-async function ly(e, t, n, r) {
-	return ry.start({
+async function fy(e, t, n, r) {
+	return oy.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new ay(() => t.keys()),
-		outbox: new oy(n, r),
+		keyring: new cy(() => t.keys()),
+		outbox: new ly(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -12166,27 +12202,27 @@ async function ly(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function uy() {
+function py() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function dy({ server: e, id: t, key: n, identityFingerprint: r }) {
+async function my({ server: e, id: t, key: n, identityFingerprint: r }) {
 	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = zg();
-	r && await cy(o, a, r);
+	r && await dy(o, a, r);
 	let s = null, c = new Mg({
 		origin: i,
 		vault: o,
 		deviceName: "",
 		fetch: a,
-		alone: uy(),
+		alone: py(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || s?.close();
 		}
 	});
-	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await ly(i, c, o, uy()), s;
+	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await fy(i, c, o, py()), s;
 }
-export { i as Failure, _g as Meeting, r as SottoRoom, dy as connectBot, sy as connectMessaging, ng as isBot, gg as join, bv as locateMatches };
+export { i as Failure, _g as Meeting, r as SottoRoom, my as connectBot, uy as connectMessaging, ng as isBot, gg as join, bv as locateMatches };

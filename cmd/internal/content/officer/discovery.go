@@ -51,7 +51,7 @@ func parseQuery(q wire.DiscoveryQuery) ([]terms.Word, error) {
 	return words, nil
 }
 
-// matchesWords also reports an unreadable record, of which nobody can say that it does not match.
+// matchesWords also reports an unreadable record, which cannot be ruled out.
 func matchesWords(words []terms.Word, r wire.Record) bool {
 	if len(words) == 0 || r.Unreadable {
 		return true
