@@ -16,6 +16,7 @@ concurrency='^\s*go [a-zA-Z_]|\.Go\(|"sync(/atomic)?"'
 # gate: their tests spend their time in SQLite, in other processes or in
 # single-threaded simulations. `make acceptance SUITE=race` covers them.
 slow='^\./(bench/.*|cmd/.*|control/(activity|backup.*|identity)|internal/store|kms/(audit|keyring|seal)|sfu/forward)$'
+slow+='|^\./internal/(control/outbox|messaging/(compliance|contacts|files|push|retention|terms)|sip/(dialplan|fraud|prompt|store))$'
 
 directories=$("$go" list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...)
 race=() plain=()

@@ -31,7 +31,7 @@ const (
 	Messaging  Name = "messaging"  // spaces, files, search, compliance
 	Operations Name = "operations" // packages, certificates, proxies, restores, monitoring
 	Signaling  Name = "signaling"  // meetings, WebSocket, WHIP
-	SIP       Name = "sip"       // telephone gateway: softphones, a carrier, dial-out
+	SIP        Name = "sip"        // telephone gateway: softphones, a carrier, dial-out
 	Storage    Name = "storage"    // database engines, crashes, injected faults
 	Tools      Name = "tools"      // benchmark programs and their peers
 	TURN       Name = "turn"       // TURN server and relay

@@ -25,7 +25,7 @@ func PgBouncer(t testing.TB) (fresh func() string) {
 		t.Fatal(err)
 	}
 	address := listener.Addr().(*net.TCPAddr)
-	_ = listener.Close() // it only reserved the port
+	_ = listener.Close()            // it only reserved the port
 	cmd, err := Command("postgres") // for its user: PgBouncer refuses root too
 	if err != nil {
 		t.Fatal(err)
