@@ -127,7 +127,12 @@ func registerBots(a *appliance, m *messaging, members spaces.Members) {
 		return cmp.Or(a.cfg.Server.URL, "https://appliance.invalid"), nil
 	})
 	contentlink.HandleTunnel(core, contentlink.ClientTunnel, func(ctx context.Context, conn net.Conn) {
-		serveConnection(ctx, conn, a.meetings.handler, a.log)
+		// A tunnel has no client address, so it must not reach the routes that rely on one.
+		mux := http.NewServeMux()
+		for _, pattern := range []string{wire.BasePath + "/", "/api/v1/identity", "/identity/", "/kms/"} {
+			mux.Handle(pattern, a.meetings.handler)
+		}
+		serveConnection(ctx, conn, mux, a.log)
 	})
 }
 
