@@ -176,6 +176,13 @@ groups:
         annotations:
           summary: "Messaging requests are failing."
           description: "The log has the cause."
+      - alert: SottoDLPBacklog
+        expr: sotto_messaging_dlp_pending_changes > 100
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages are waiting for a DLP check."
+          description: "Check the providers and the content process."
       - alert: SottoActivityLost
         expr: increase(sotto_activity_lost_total[10m]) > 0
         labels: {severity: warning}

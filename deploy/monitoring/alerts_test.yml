@@ -419,6 +419,23 @@ tests:
     alert_rule_test:
       - alertname: SottoMessagingErrors
         eval_time: 30m
+  - name: SottoDLPBacklog
+    interval: 1m
+    input_series:
+      - {series: 'sotto_messaging_dlp_pending_changes', values: '500x40'}
+    alert_rule_test:
+      - alertname: SottoDLPBacklog
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Messages are waiting for a DLP check.", description: "Check the providers and the content process."}
+  - name: SottoDLPBacklog is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_messaging_dlp_pending_changes', values: '3x40'}
+    alert_rule_test:
+      - alertname: SottoDLPBacklog
+        eval_time: 30m
   - name: SottoActivityLost
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -79,7 +81,12 @@ func scrapeMetrics(t *testing.T, binary string) (all metrics, complete bool) {
 	receiver := httptest.NewServer(http.NotFoundHandler())
 	defer receiver.Close()
 	const sip = `sip = {enabled = true, listen = "127.0.0.1:0", tls_listen = "", first_port = 0, last_port = 0}` + "\n"
-	s := startServer(t, binary, tempDir(t), sip+turnConfig("batch", "127.0.0.1")+fmt.Sprintf(
+	peer := httptest.NewTLSServer(http.NotFoundHandler())
+	defer peer.Close()
+	roots := filepath.Join(tempDir(t), "peers.pem")
+	writeFile(t, roots, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: peer.Certificate().Raw})))
+	federation := fmt.Sprintf("messaging.federation = true\nkms.peers = ['peer.example=wss://%s']\nkms.peer_roots_file = %q\n", peer.Listener.Addr(), roots)
+	s := startServer(t, binary, tempDir(t), sip+federation+turnConfig("batch", "127.0.0.1")+fmt.Sprintf(
 		"media.shards = 2\nwebhooks.urls = [%q]\nbackup.keys = [%q]\nbackup.to = [%q]\n",
 		receiver.URL, key.Recipient(), tempDir(t)), nil)
 	defer s.stop()
