@@ -20,7 +20,7 @@ func captureOutput(t *testing.T, args ...string) string {
 func TestCompleteWords(t *testing.T) {
 	for line, want := range map[string]string{
 		"ser":                           "serve",
-		"comp":                          "completion",
+		"comp":                          "compliance completion",
 		"kms un":                        "unseal",
 		"ctl -config f -json node upg":  "upgrade",
 		"ctl --config = f node upg":     "upgrade",

@@ -94,6 +94,7 @@ func TestRestartLosesNothingAndHonorsRetryAfter(t *testing.T) {
 		send(t, o, "c")
 		o.Close()
 		r.expect(t, "a")
+		time.Sleep(time.Second) // the restart; events are ordered by their time
 
 		r.respond(http.StatusNoContent, "")
 		r.open(t, db, Endpoint{}, "d")
