@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Usage: deps.sh [compare | encoders | sip | soak]
+# Usage: deps.sh [compare | encoders | identity | messaging | operations | sip | soak]
 #
 # Installs the apt and npm packages that the tests need, and returns quickly if
 # they are present. `make run`, `make build` and `make check` need none of them.
@@ -49,6 +49,12 @@ if [ "${1:-}" = operations ]; then
     echo "deps: helm needs micromamba and conda-forge; its tests are skipped" >&2
   [ -x .tools/seaweedfs/bin/weed ] || micromamba create -q -y -p "$PWD/.tools/seaweedfs" -c conda-forge seaweedfs ||
     echo "deps: SeaweedFS needs micromamba and conda-forge; its tests are skipped" >&2
+fi
+
+if [ "${1:-}" = identity ]; then
+  apt_packages+=(slapd ldap-utils)                                # LDAP directory
+  apt_packages+=(simplesamlphp php-cli php-xml php-mbstring)      # SAML identity provider
+  apt_packages+=(oathtool)                                        # TOTP codes
 fi
 
 if [ "${1:-}" = messaging ]; then

@@ -43,7 +43,7 @@ flags=(-p=2 -timeout=30m)
 case $name in
   platforms) exec make --no-print-directory cross ;;
   race) exec scripts/gotest.sh race ;;
-  encoders | messaging | operations | sip) scripts/deps.sh "$name" ;;
+  encoders | identity | messaging | operations | sip) scripts/deps.sh "$name" ;;
   soak) flags=(-p=1 -timeout=3h -v -run='^TestSoak') ;;
   timing) flags=(-p=1 -timeout=30m) ;;
 esac

@@ -26,6 +26,7 @@ type Name string
 const (
 	Appliance  Name = "appliance"  // the binary: commands, configuration, restarts, backups
 	Cluster    Name = "cluster"    // several nodes: failover, partitions, drain, upgrade, cascade
+	Identity   Name = "identity"   // single sign-on, directories, second factors, OAuth
 	Keys       Name = "keys"       // key service, secure channel, accounts
 	Media      Name = "media"      // SFU, Go client, recording
 	Messaging  Name = "messaging"  // spaces, files, search, compliance
