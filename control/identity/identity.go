@@ -82,6 +82,7 @@ type Service struct {
 	proofs    *dpop.Verifier // of who is signed in
 	strangers *dpop.Verifier // of everybody else
 	codes     codes
+	secrets   secretWrapper
 	methods   map[string]method
 	passwords hashers
 	lockouts  lockouts
@@ -109,7 +110,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Service{
-		cfg: cfg, codes: newCodes(cfg.Seed.Derive("identity codes")),
+		cfg: cfg, codes: newCodes(cfg.Seed.Derive("identity codes")), secrets: newSecretWrapper(cfg.Seed),
 		proofs: dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared}), lockouts: newLockouts(cfg), refusals: ratelimit.NewAuditLimiter(cfg.Now),
 	}
 	s.strangers = s.proofs.Apart()
@@ -268,6 +269,9 @@ func (s *Service) Tidy(ctx context.Context) error {
 			return err
 		}
 		if _, err := tx.Exec(dropCodes, store.Micros(now)); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(deleteExpiredFlows, store.Micros(now)); err != nil {
 			return err
 		}
 		before := store.Micros(now.Add(-remembered))

@@ -92,14 +92,15 @@ func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn
 		case a.state != active:
 			return refuse(e, CauseDisabled, signInFailed())
 		}
-		out, err = s.enrol(tx, a, key, name, e)
+		out, err = s.enrol(tx, a, key.Thumbprint(), name, e)
 		return err
 	})
 	return out, s.answer(ctx, err)
 }
 
-// enrol signs a device in: who it belongs to is settled. What was open with the same key is closed.
-func (s *Service) enrol(tx *store.Tx, a accountRow, key token.ProofKey, name string, e entry) (*wire.Session, error) {
+// enrol signs in the device whose key has the thumbprint proof, and closes its previous session. It
+// checks nothing: sign-ins go through signInFlows.finish.
+func (s *Service) enrol(tx *store.Tx, a accountRow, proof, name string, e entry) (*wire.Session, error) {
 	o, err := organisationOf(tx, a.organisation)
 	if err != nil {
 		return nil, err
@@ -112,7 +113,6 @@ func (s *Service) enrol(tx *store.Tx, a accountRow, key token.ProofKey, name str
 	if err != nil {
 		return nil, err
 	}
-	proof := key.Thumbprint()
 	for i, d := range open {
 		if d.proof == proof || i >= mostDevices-1 {
 			if err := s.signOut(tx, d); err != nil {
@@ -276,7 +276,7 @@ func (s *Service) signOut(tx *store.Tx, d deviceRow) error {
 	return s.notify(tx, d.account, d.id)
 }
 
-// signOutAll closes the devices of an account, but one, and revokes its approvals.
+// signOutAll closes the devices of an account, but one, and cancels its sign-in flows and approvals.
 func (s *Service) signOutAll(tx *store.Tx, account, but string) error {
 	open, err := store.All(tx, openDevices, []any{account}, scanDevice)
 	if err != nil {
@@ -288,6 +288,9 @@ func (s *Service) signOutAll(tx *store.Tx, account, but string) error {
 				return err
 			}
 		}
+	}
+	if _, err := tx.Exec(deleteAccountFlows, account); err != nil {
+		return err
 	}
 	return revokeDelegations(tx, s, account)
 }

@@ -168,7 +168,7 @@ func (s *Service) signUp(ctx context.Context, key token.ProofKey, in wire.SignUp
 		if err := s.record(tx, e); err != nil {
 			return err
 		}
-		out, err = s.enrol(tx, a, key, device, entry{Organisation: a.organisation, Event: "session.open", Actor: a.id})
+		out, err = s.enrol(tx, a, key.Thumbprint(), device, entry{Organisation: a.organisation, Event: "session.open", Actor: a.id})
 		return err
 	})
 	return out, s.answer(ctx, err)
