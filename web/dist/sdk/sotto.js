@@ -9902,17 +9902,47 @@ async function Dg(e) {
 		key: t ? await crypto.subtle.importKey("jwk", t, "AES-GCM", !1, ["encrypt", "decrypt"]) : null
 	};
 }
-// src/account/agent.ts
-var Og = {
+// src/account/pending.ts
+var Og = class {
+	host;
+	device = null;
+	withheld = null;
+	constructor(e) {
+		this.host = e;
+	}
+	get deviceName() {
+		return this.host.deviceName;
+	}
+	async start() {
+		this.withheld = null, this.device = await br(), await this.host.vault.put("signIn", this.device);
+	}
+	async post(e, t, n = !1) {
+		if (this.device ??= await this.host.vault.get("signIn") ?? null, !this.device) throw new i("flow_expired");
+		return this.host.request("POST", e, {
+			body: t,
+			device: this.device,
+			once: n
+		});
+	}
+	async step(e, t, n = !0) {
+		let { session: r, ...i } = await this.post(e, t, n);
+		return this.withheld = r ?? null, i.recoveryCodes || await this.finish(), i;
+	}
+	async finish() {
+		let { withheld: e, device: t } = this;
+		e && t && (this.withheld = this.device = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
+	}
+}, kg = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, kg = 1e4, Ag = 3e4, jg = 6e5, Mg = class {
+}, Ag = 1e4, jg = 3e4, Mg = 6e5, Ng = class {
+	pendingSignIn;
 	with;
-	state = Og;
+	state = kg;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -9923,7 +9953,12 @@ var Og = {
 	checked = 0;
 	learning = null;
 	constructor(e) {
-		this.with = e;
+		this.with = e, this.pendingSignIn = new Og({
+			vault: e.vault,
+			deviceName: e.deviceName,
+			request: (e, t, n) => this.request(e, t, n),
+			openSession: (e, t) => this.begin(e, t)
+		});
 	}
 	async start() {
 		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.look(1e3);
@@ -10013,7 +10048,7 @@ var Og = {
 		});
 	}
 	async invite(e) {
-		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Ng(r)).join(".");
+		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Pg(r)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: t,
@@ -10024,7 +10059,7 @@ var Og = {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Ng(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		let r = e.split("."), i = await Pg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
 		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => mg(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
@@ -10045,7 +10080,7 @@ var Og = {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + jg ? null : kr(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Mg ? null : kr(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -10058,11 +10093,11 @@ var Og = {
 		});
 	}
 	async check() {
-		!this.kept || Date.now() - this.checked < kg || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+		!this.kept || Date.now() - this.checked < Ag || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
 	}
 	async active() {
 		let e = Date.now();
-		!this.kept?.grant.idleSeconds || e - this.kept.seen < Ag || await this.keep({
+		!this.kept?.grant.idleSeconds || e - this.kept.seen < jg || await this.keep({
 			...this.kept,
 			seen: e
 		});
@@ -10158,16 +10193,16 @@ var Og = {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		return ng(e.user.id) ? Pg(await this.request("POST", "/v1/session/key", {
+		return ng(e.user.id) ? Fg(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
-		}), t, n) : Pg(await this.request("POST", "/v1/session/refresh", {
+		}), t, n) : Fg(await this.request("POST", "/v1/session/refresh", {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, n);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Pg(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Fg(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -10187,7 +10222,7 @@ var Og = {
 		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
 		this.timer = setTimeout(() => {
 			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
-				this.timer = setTimeout(() => this.plan(), kg);
+				this.timer = setTimeout(() => this.plan(), Ag);
 			});
 		}, Math.max(0, Math.min(e, r) - Date.now()));
 	}
@@ -10204,8 +10239,8 @@ var Og = {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Ng = (e) => Promise.all(e.map(async (e) => S(await We(e))));
-function Pg(e, t, n) {
+}, Pg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function Fg(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -10214,34 +10249,34 @@ function Pg(e, t, n) {
 	};
 }
 // src/account/vault.ts
-var Fg = "account";
-async function Ig(e = "sotto") {
+var Ig = "account";
+async function Lg(e = "sotto") {
 	try {
 		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Fg), Rg(await Lg(t));
+		return t.onupgradeneeded = () => t.result.createObjectStore(Ig), zg(await Rg(t));
 	} catch {
-		return zg();
+		return Bg();
 	}
 }
-function Lg(e) {
+function Rg(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function Rg(e) {
+function zg(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Fg, "readwrite", { durability: "strict" });
-		t(i.objectStore(Fg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	}), n = zg();
+		let i = e.transaction(Ig, "readwrite", { durability: "strict" });
+		t(i.objectStore(Ig)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	}), n = Bg();
 	return {
-		get: async (t) => await n.get(t) ?? Lg(e.transaction(Fg).objectStore(Fg).get(t)),
+		get: async (t) => await n.get(t) ?? Rg(e.transaction(Ig).objectStore(Ig).get(t)),
 		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
 		delete: async (e) => {
 			await n.delete(e), await t((t) => t.delete(e));
 		}
 	};
 }
-function zg() {
+function Bg() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -10254,13 +10289,13 @@ function zg() {
 	};
 }
 // src/account/name.ts
-var Bg = [
+var Vg = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Vg = [
+], Hg = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -10269,12 +10304,12 @@ var Bg = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Hg(e) {
+function Ug(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Bg), t(Vg)].filter(Boolean).join(" · ");
+	return [t(Vg), t(Hg)].filter(Boolean).join(" · ");
 }
 // src/messaging/wire.ts
-var Ug = "/api/v1/messaging", Wg = 65536, Gg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Kg = (e) => e.slice(e.lastIndexOf("@") + 1), qg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Jg = 3e3, Yg = 5e3, Xg = (e, t) => `${e}/${t}`, Zg = class {
+var Wg = "/api/v1/messaging", Gg = 65536, Kg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), qg = (e) => e.slice(e.lastIndexOf("@") + 1), Jg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Yg = 3e3, Xg = 5e3, Zg = (e, t) => `${e}/${t}`, Qg = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10288,17 +10323,17 @@ var Ug = "/api/v1/messaging", Wg = 65536, Gg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Xg(e, t),
+			key: Zg(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Jg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Yg || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Xg(e, t))?.keys() ?? []];
+		return [...this.typists.get(Zg(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10321,13 +10356,13 @@ var Ug = "/api/v1/messaging", Wg = 65536, Gg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Xg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Yg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Zg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Xg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, Qg = 3e4, $g = 4e3, e_ = 6, t_ = /* @__PURE__ */ new Set([
+}, $g = 3e4, e_ = 4e3, t_ = 6, n_ = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10336,19 +10371,19 @@ var Ug = "/api/v1/messaging", Wg = 65536, Gg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), n_ = (e, t) => a(e).code === t, r_ = (e) => t_.has(a(e).code);
-function i_(e) {
-	return Math.min(200 * 2 ** e, $g) * (.5 + Math.random() / 2);
+]), r_ = (e, t) => a(e).code === t, i_ = (e) => n_.has(a(e).code);
+function a_(e) {
+	return Math.min(200 * 2 ** e, e_) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!r_(e) || t + 1 === e_) throw e;
-		await new Promise((e) => setTimeout(e, i_(t)));
+		if (!i_(e) || t + 1 === t_) throw e;
+		await new Promise((e) => setTimeout(e, a_(t)));
 	}
 }
-var a_ = class {
+var o_ = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -10369,8 +10404,8 @@ var a_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Ug + t, {
-			signal: AbortSignal.timeout(Qg),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Wg + t, {
+			signal: AbortSignal.timeout($g),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10391,7 +10426,7 @@ var a_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Ug + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Wg + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10401,21 +10436,21 @@ var a_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, o_ = 200, s_ = 320, c_ = 16, l_ = 5e3, u_ = class {
+}, s_ = 200, c_ = 320, l_ = 16, u_ = 5e3, d_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Kg(e.backend.account)}`;
+		this.services = e, this.suffix = `@${qg(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= s_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += o_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + o_)))));
+		let t = e.filter((e) => e.length <= c_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += s_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + s_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10425,13 +10460,13 @@ var a_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Kg)])].slice(0, c_), n = (e) => t.indexOf(Kg(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(qg)])].slice(0, l_), n = (e) => t.indexOf(qg(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, l_));
+			}, u_));
 		}
 	}
 	remember(e) {
@@ -10448,8 +10483,8 @@ var a_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, d_ = 2 ** 31, f_ = 4 << 20, p_ = 12, m_ = 255, h_ = (e) => Math.max(1, Math.ceil(e / f_));
-function g_(e) {
+}, f_ = 2 ** 31, p_ = 4 << 20, m_ = 12, h_ = 255, g_ = (e) => Math.max(1, Math.ceil(e / p_));
+function __(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10457,71 +10492,71 @@ function g_(e) {
 		size: e
 	};
 }
-function __(e = []) {
+function v_(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function v_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > m_ ? [
+function y_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > h_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var y_ = (e) => typeof e == "object" && e ? e : {}, b_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function x_(e) {
-	let { id: t, key: n, size: r } = y_(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && b_(r, 0, d_) ? {
+var b_ = (e) => typeof e == "object" && e ? e : {}, x_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function S_(e) {
+	let { id: t, key: n, size: r } = b_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && x_(r, 0, f_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function S_(e) {
-	let [t, { width: n, height: r }] = [x_(e), y_(e)];
-	return t && t.size <= 524288 && b_(n, 1, 1024) && b_(r, 1, 1024) ? {
+function C_(e) {
+	let [t, { width: n, height: r }] = [S_(e), b_(e)];
+	return t && t.size <= 524288 && x_(n, 1, 1024) && x_(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function C_(e) {
+function w_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = y_(e), [i, a] = [x_(e), S_(r)];
+		let { name: t, type: n, preview: r } = b_(e), [i, a] = [S_(e), C_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: v_(t),
+			name: y_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function w_({ id: e, size: t }, n) {
+function T_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var T_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function E_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(p_));
+var E_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function D_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(m_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: w_(e, t)
-	}, await T_(e, "encrypt"), n)));
+		additionalData: T_(e, t)
+	}, await E_(e, "encrypt"), n)));
 }
-async function D_(e, t, n) {
+async function O_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, p_),
-		additionalData: w_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await T_(e, "decrypt"), n.subarray(p_)).catch(() => null);
+		iv: n.subarray(0, m_),
+		additionalData: T_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await E_(e, "decrypt"), n.subarray(m_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var O_ = "sotto messaging 1", k_ = 128, A_ = 12, j_ = 16, M_ = 64;
-function N_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var k_ = "sotto messaging 1", A_ = 128, j_ = 12, M_ = 16, N_ = 64;
+function P_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		O_,
+		k_,
 		e,
 		t,
 		n,
@@ -10529,34 +10564,34 @@ function N_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function P_(e) {
+function F_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${O_} content`)
+		info: v(`${k_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function F_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / k_) * k_).fill(32);
+function I_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / A_) * A_).fill(32);
 	return n.set(t), n;
 }
-function I_(e) {
-	return A_ + F_(e).length + j_;
+function L_(e) {
+	return j_ + I_(e).length + M_;
 }
-async function L_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(A_)), i = await crypto.subtle.encrypt({
+async function R_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(j_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: N_(t)
-	}, e, F_(n));
+		additionalData: P_(t)
+	}, e, I_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function R_(e) {
+function z_(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -10565,48 +10600,48 @@ function R_(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > M_) return null;
+		if ("[{".includes(e) && ++r > N_) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function z_(e, t, n) {
+async function B_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, A_),
-			additionalData: N_(t)
+			iv: r.subarray(0, j_),
+			additionalData: P_(t)
 		};
-		return R_(await crypto.subtle.decrypt(i, e, r.subarray(A_)));
+		return z_(await crypto.subtle.decrypt(i, e, r.subarray(j_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var B_ = 32, V_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function H_(e) {
+var V_ = 32, H_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function U_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = C_(e.files);
+	let i = w_(e.files);
 	return {
 		text: t,
-		mentions: V_(n),
+		mentions: H_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function U_(e) {
-	if (I_(e) > 65536) throw new i("too_large", `a message has at most ${Wg} bytes of ciphertext`);
+function W_(e) {
+	if (L_(e) > 65536) throw new i("too_large", `a message has at most ${Gg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function W_(e) {
+function G_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function G_(e, t, n) {
+async function K_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10616,14 +10651,14 @@ async function G_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: V_((await e.open({
-			...W_(n),
+		emoji: H_((await e.open({
+			...G_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= B_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = H_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= V_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = U_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10642,9 +10677,9 @@ async function G_(e, t, n) {
 	};
 }
 // src/messaging/zip.ts
-var K_ = 65535, q_ = 4294967295, J_ = 20, Y_ = 45, X_ = 8, Z_ = 2056, Q_;
-function $_(e, t) {
-	let n = Q_ ??= Int32Array.from({ length: 256 }, (e, t) => {
+var q_ = 65535, J_ = 4294967295, Y_ = 20, X_ = 45, Z_ = 8, Q_ = 2056, $_;
+function ev(e, t) {
+	let n = $_ ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -10652,7 +10687,7 @@ function $_(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function ev(e) {
+function tv(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -10662,7 +10697,7 @@ function ev(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* tv(e) {
+async function* nv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -10670,41 +10705,41 @@ async function* tv(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* nv(e, t) {
-	let n = $(2, Z_, X_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* rv(e, t) {
+	let n = $(2, Q_, Z_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, J_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, Y_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = $_(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = ev(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of tv(ev(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= q_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of nv(tv(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= J_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= q_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Y_ : J_;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, q_)), e, f)), a += o.length + l + d.length;
+		let f = a >= J_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? X_ : Y_;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, J_)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield rv(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield iv(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function rv(e, t, n) {
-	let r = Math.min(e, K_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, q_), Math.min(n, q_)), $(2, 0));
-	return e < K_ && t < q_ && n < q_ ? i : y($(4, 101075792), $(8, 44), $(2, Y_, Y_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function iv(e, t, n) {
+	let r = Math.min(e, q_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, J_), Math.min(n, J_)), $(2, 0));
+	return e < q_ && t < J_ && n < J_ ? i : y($(4, 101075792), $(8, 44), $(2, X_, X_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var iv = 1, av = "the content cannot be decrypted";
-function ov(e) {
+var av = 1, ov = "the content cannot be decrypted";
+function sv(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var sv = (e) => e.length > 0 ? e : void 0;
-async function* cv(e, t = []) {
+var cv = (e) => e.length > 0 ? e : void 0;
+async function* lv(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var lv = class {
+var uv = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -10714,7 +10749,7 @@ var lv = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return ev(nv(this.listEntries(e, t), this.started));
+		return tv(rv(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -10742,7 +10777,7 @@ var lv = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: cv(a, n)
+					content: lv(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -10752,7 +10787,7 @@ var lv = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: iv,
+			format: av,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -10760,7 +10795,7 @@ var lv = class {
 		};
 		yield {
 			name: "export.json",
-			content: cv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: lv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -10771,11 +10806,11 @@ var lv = class {
 			Object.assign(t, {
 				title: a || void 0,
 				peer: s || void 0,
-				error: o ? av : void 0
+				error: o ? ov : void 0
 			}), t.members = (await e.members.list()).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
 			for (let a = 0, o = !0; o;) {
-				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => G_(i, e.resource, t))));
+				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => K_(i, e.resource, t))));
 				yield v(c.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += c.length, a = c.at(-1)?.sequence ?? 0, o = s.more && c.length > 0;
 			}
 		} catch (e) {
@@ -10785,10 +10820,10 @@ var lv = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* tv(e.files.open(t));
+			yield* nv(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (r_(e) || t === "unauthorized") throw e;
+			if (i_(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -10798,7 +10833,7 @@ var lv = class {
 		for (let e of a === "text" ? [o] : [o, ...f]) this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let m = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${ov(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${sv(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -10816,13 +10851,13 @@ var lv = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: sv(f),
+			accounts: cv(f),
 			reactions: p.size > 0 ? Object.fromEntries(p) : void 0,
-			files: sv(m),
-			error: t.unreadable ? av : void 0
+			files: cv(m),
+			error: t.unreadable ? ov : void 0
 		};
 	}
-}, uv = class {
+}, dv = class {
 	space;
 	transport;
 	report;
@@ -10869,12 +10904,12 @@ var lv = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, dv = /* @__PURE__ */ new Set([
+}, fv = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), fv = class {
+]), pv = class {
 	store;
 	submit;
 	changed;
@@ -10920,7 +10955,7 @@ var lv = class {
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (r_(e) || dv.has(n)) throw e;
+				if (i_(e) || fv.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10936,16 +10971,16 @@ var lv = class {
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, i_(t.failures++));
+		}, a_(t.failures++));
 	}
-}, pv = class {
+}, mv = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw n_(e, "not_found") ? new i("no_push") : e;
+			throw r_(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -10964,15 +10999,15 @@ var lv = class {
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!n_(e, "not_found")) throw e;
+			if (!r_(e, "not_found")) throw e;
 		});
 	}
-}, mv = "[\\p{Script=Latin}\\p{Nd}]", hv = RegExp(`^${mv}`, "u"), gv = RegExp(`${mv}$`, "u"), _v = /[^][\p{M}\uff9e\uff9f]*/gu, vv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), yv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function bv(e, t) {
-	let n = t.map(vv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (hv.test(e) ? `(?<!${mv})` : "") + yv(e) + (gv.test(e) ? `(?!${mv})` : ""));
+}, hv = "[\\p{Script=Latin}\\p{Nd}]", gv = RegExp(`^${hv}`, "u"), _v = RegExp(`${hv}$`, "u"), vv = /[^][\p{M}\uff9e\uff9f]*/gu, yv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), bv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function xv(e, t) {
+	let n = t.map(yv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (gv.test(e) ? `(?<!${hv})` : "") + bv(e) + (_v.test(e) ? `(?!${hv})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(_v)) for (r += vv(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(vv)) for (r += yv(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -10986,32 +11021,32 @@ function bv(e, t) {
 	}
 	return a;
 }
-function xv(e, t) {
-	let n = vv(e), r = vv(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (hv.test(e) ? `(?<!${mv})` : "") + yv(e) + (gv.test(e) ? `${mv}*` : "");
+function Sv(e, t) {
+	let n = yv(e), r = yv(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (gv.test(e) ? `(?<!${hv})` : "") + bv(e) + (_v.test(e) ? `${hv}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Sv = 1024, Cv = 50;
-async function wv(e, t, n) {
+var Cv = 1024, wv = 50;
+async function Tv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Sv) throw new i("too_large", `a query has at most ${Sv} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Cv) throw new i("bad_request", `limit must be 1 to ${Cv}`);
+	if (new TextEncoder().encode(r).length > Cv) throw new i("too_large", `a query has at most ${Cv} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > wv) throw new i("bad_request", `limit must be 1 to ${wv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Ev(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Dv(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Tv(e, t, {
+		if ((await e.list()).includes("search")) return await Ev(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!n_(e, "no_consent")) throw e;
+		if (!r_(e, "no_consent")) throw e;
 	}
-	return Ev(t, n, a);
+	return Dv(t, n, a);
 }
-async function Tv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Ev(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -11033,12 +11068,12 @@ async function Tv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Ev(e, t, n) {
+function Dv(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = xv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Sv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -11055,7 +11090,7 @@ function Ev(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Dv = 429e5, Ov = class {
+var Ov = 429e5, kv = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -11066,7 +11101,7 @@ var Dv = 429e5, Ov = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => n_(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => r_(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -11076,7 +11111,7 @@ var Dv = 429e5, Ov = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Dv) throw new i("stale_channel");
+			if (s < 0 || s > Ov) throw new i("stale_channel");
 			let c = Tr(), f = {
 				resource: l,
 				key: u,
@@ -11103,7 +11138,7 @@ var Dv = 429e5, Ov = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw n_(e, "stale_channel") && c(), e;
+			throw r_(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -11117,7 +11152,7 @@ var Dv = 429e5, Ov = class {
 			createdAt: Date.now()
 		};
 	}
-}, kv = "/events", Av = 2e4, jv = 3e4, Mv = class {
+}, Av = "/events", jv = 2e4, Mv = 3e4, Nv = class {
 	url;
 	transport;
 	listener;
@@ -11128,7 +11163,7 @@ var Dv = 429e5, Ov = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Ug + kv, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Wg + Av, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -11136,7 +11171,7 @@ var Dv = 429e5, Ov = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Av, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(jv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -11153,12 +11188,12 @@ var Dv = 429e5, Ov = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(i_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(a_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Av, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", kv, e).catch(() => null);
+		this.schedule(jv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Av, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -11169,43 +11204,43 @@ var Dv = 429e5, Ov = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(i_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(a_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(jv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Mv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Nv = 6e5;
-async function Pv({ signal: e, waiting: t }, n) {
+}, Pv = 6e5;
+async function Fv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Nv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Pv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!r_(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, i_(r)));
+		if (!i_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, a_(r)));
 	}
 	throw new i("cancelled");
 }
-var Fv = class {
+var Iv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Pv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Fv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * f_)), s >= h_(e.size)) return;
-			let o = await t.slice(s * f_, (s + 1) * f_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * p_)), s >= g_(e.size)) return;
+			let o = await t.slice(s * p_, (s + 1) * p_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await E_(e, s, o);
-			await Pv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await D_(e, s, o);
+			await Fv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -11213,27 +11248,27 @@ var Fv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Pv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Fv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return D_(e, t, new Uint8Array(r));
+		return O_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Iv = "image/jpeg", Lv = 640, Rv = .8, zv = 50 << 20;
-async function Bv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > zv) return null;
+}, Lv = "image/jpeg", Rv = 640, zv = .8, Bv = 50 << 20;
+async function Vv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Bv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Lv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Rv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Iv,
-				quality: Rv
+				type: Lv,
+				quality: zv
 			})
 		};
 	} catch {
@@ -11242,7 +11277,7 @@ async function Bv(e) {
 		t?.close();
 	}
 }
-function Vv(e) {
+function Hv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11261,7 +11296,7 @@ function Vv(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var Hv = 3, Uv = 20, Wv = class extends EventTarget {
+var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -11274,25 +11309,25 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await P_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, Hv);) {
+		let n = await F_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, Uv);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await z_(n, {
+			let o = await B_(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Vv(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Hv(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Iv })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Lv })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > Uv && this.cache.delete(a), r;
+		return a && this.cache.size > Wv && this.cache.delete(a), r;
 	}
-}, Gv = class {
+}, Kv = class {
 	name;
 	size;
 	host;
@@ -11307,7 +11342,7 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = v_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = y_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11347,10 +11382,10 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > d_) throw new i("file_too_large", `a file has at most ${d_} bytes`);
-		let r = await this.storeFile(e), a = await Bv(this.source);
+		if (this.size > f_) throw new i("file_too_large", `a file has at most ${f_} bytes`);
+		let r = await this.storeFile(e), a = await Vv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...g_(a.image.size),
+			...__(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11365,16 +11400,16 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!n_(e, "upload_missing")) throw e;
+			if (!r_(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = g_(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = __(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, Kv = "sotto.upload ", qv = 1728e5, Jv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, qv = "sotto.upload ", Jv = 1728e5, Yv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Yv = class {
+]), Xv = class {
 	backend;
 	writer;
 	resource;
@@ -11385,15 +11420,15 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Kv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(qv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < qv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Jv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Jv(e) ? x_(i) : null;
+					}, a.sealed), o = i?.source === Yv(e) ? S_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11407,9 +11442,9 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Jv(t)
+					source: Yv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(Kv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(qv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11420,29 +11455,29 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(Kv + e);
+			localStorage.removeItem(qv + e);
 		} catch {}
 	}
-}, Xv = 50, Zv = 3e5, Qv = class {
+}, Zv = 50, Qv = 3e5, $v = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new Wv(t, r.id), this.host = {
+		this.documents = new Gv(t, r.id), this.host = {
 			changed: n,
-			chunks: new Fv(t, r.id),
-			log: new Yv(e, i, qg(r)),
+			chunks: new Iv(t, r.id),
+			log: new Xv(e, i, Jg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new Gv(this.host, e);
+		return new Kv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === h_(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === g_(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11450,9 +11485,9 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Zv) }), r = Vv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Qv) }), r = Hv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Iv });
+		let a = new Blob([n], { type: Lv });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -11463,13 +11498,13 @@ var Hv = 3, Uv = 20, Wv = class extends EventTarget {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Xv && this.previews.delete(n);
+		n && this.previews.size > Zv && this.previews.delete(n);
 	}
-}, $v = 1e4;
-function ey({ authId: e }, t) {
+}, ey = 1e4;
+function ty({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var ty = class {
+var ny = class {
 	services;
 	space;
 	repairMembers;
@@ -11483,14 +11518,14 @@ var ty = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: qg(this.space),
+				resource: Jg(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw n_(e, "stale_epoch") && this.forgetKey(), e;
+				throw r_(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11499,20 +11534,20 @@ var ty = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < $v) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < ey) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Kg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(qg(t)), c = t.domain === Kg(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(qg(t)));
+		if (t.peer && ![t.peer, r.account].map(qg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Jg(t)), c = t.domain === qg(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Jg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ey(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ty(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, ny = class {
+}, ry = class {
 	services;
 	space;
 	writer;
@@ -11530,12 +11565,12 @@ var ty = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = Kg(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Kg(t) !== e) ?? !1;
+		let e = qg(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => qg(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: ey(e, this.space),
+			account: ty(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11557,7 +11592,7 @@ var ty = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !n_(n, e)) throw n;
+			if (!t || !r_(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11565,21 +11600,21 @@ var ty = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Kg(this.services.backend.account);
+		return this.space.domain !== qg(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) Kg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) qg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(qg(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(Jg(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
@@ -11593,22 +11628,22 @@ var ty = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => ey(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(qg(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => ty(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(Jg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!r_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!i_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let n = (await t.resource(qg(this.space))).authorizations.find((t) => ey(t, this.space) === e);
+			let n = (await t.resource(Jg(this.space))).authorizations.find((t) => ty(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11616,10 +11651,10 @@ var ty = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Kg(e.account) === this.space.domain);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && qg(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, ry = class {
+}, iy = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11667,7 +11702,7 @@ var ty = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, iy = class {
+}, ay = class {
 	id;
 	resource;
 	members;
@@ -11684,10 +11719,10 @@ var ty = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = qg(t), this.path = `/spaces/${t.id}`, this.writer = new ty(e, t, () => this.members.list()), this.members = new ny(e, t, this.writer), this.files = new Qv(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Jg(t), this.path = `/spaces/${t.id}`, this.writer = new ny(e, t, () => this.members.list()), this.members = new ry(e, t, this.writer), this.files = new $v(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Kg(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === qg(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -11708,7 +11743,7 @@ var ty = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new ry((t) => this.history({
+		let t = this.timelines.get(e) ?? new iy((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11729,7 +11764,7 @@ var ty = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		U_(n);
+		W_(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -11751,7 +11786,7 @@ var ty = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(W_(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(G_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11782,7 +11817,7 @@ var ty = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: __(n.files)
+			files: v_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11821,7 +11856,7 @@ var ty = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => G_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => K_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11848,10 +11883,10 @@ var ty = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, ay = (e) => e.map((e) => ({
+}, oy = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), oy = class e {
+})), sy = class e {
 	account;
 	directory;
 	outbox;
@@ -11875,20 +11910,20 @@ var ty = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new a_(e),
+			transport: new o_(e),
 			changed: t
-		}, this.channel = new Ov(this.services), this.push = new pv(this.services.transport), this.directory = new u_(this.services), this.outbox = new fv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Mv(e.origin, this.services.transport, {
+		}, this.channel = new kv(this.services), this.push = new mv(this.services.transport), this.directory = new d_(this.services), this.outbox = new pv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Nv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Zg(this.socket, t);
+		}), this.activity = new Qg(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw n_(e, "not_found") ? new i("no_messaging") : e;
+			throw r_(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -11922,7 +11957,7 @@ var ty = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: ay(t)
+			members: oy(t)
 		});
 	}
 	async openDirect(e) {
@@ -11936,11 +11971,11 @@ var ty = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: ay([e])
+			members: oy([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		U_(n);
+		W_(n);
 		let r = Tr();
 		return await this.outbox.add({
 			id: r,
@@ -11951,10 +11986,10 @@ var ty = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return wv(this.channel, this.spaces, e);
+		return Tv(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new lv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new uv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -11995,8 +12030,8 @@ var ty = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Gg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new iy(this.services, e), r = new uv(n, this.started ? {
+		if (!Kg(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new ay(this.services, e), r = new dv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -12033,11 +12068,11 @@ var ty = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), i_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), a_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			n_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			r_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -12054,7 +12089,7 @@ var ty = class {
 			}
 		}
 	}
-}, sy = 4096, cy = class {
+}, cy = 4096, ly = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -12065,7 +12100,7 @@ var ty = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await L_(n, e, t)
+			data: await R_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -12073,7 +12108,7 @@ var ty = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && z_(r, n, t.data);
+		return r && B_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -12081,9 +12116,9 @@ var ty = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= sy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= cy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await P_(t)
+			key: await F_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -12093,7 +12128,7 @@ var ty = class {
 			throw t;
 		}
 	}
-}, ly = class {
+}, uy = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -12153,17 +12188,17 @@ var ty = class {
 	}
 };
 // sdk/src/messaging.ts
-async function uy({ server: e, credentials: t, identityFingerprint: n }) {
-	let { origin: r } = new URL(e), i = `sotto ${r}`, a = (e) => (t) => navigator.locks.request(`${i} ${e}`, t), o = (e, t) => fetch(r + String(e), t), s = await Ig(i);
-	n && await dy(s, o, n);
+async function dy({ server: e, credentials: t, identityFingerprint: n }) {
+	let { origin: r } = new URL(e), i = `sotto ${r}`, a = (e) => (t) => navigator.locks.request(`${i} ${e}`, t), o = (e, t) => fetch(r + String(e), t), s = await Lg(i);
+	n && await fy(s, o, n);
 	let c = new BroadcastChannel(i), l = {
-		state: Og,
+		state: kg,
 		device: "",
 		client: null
-	}, u = new Mg({
+	}, u = new Ng({
 		origin: r,
 		vault: s,
-		deviceName: Hg(navigator.userAgent),
+		deviceName: Ug(navigator.userAgent),
 		fetch: o,
 		alone: a("account"),
 		tell: () => c.postMessage(""),
@@ -12176,23 +12211,23 @@ async function uy({ server: e, credentials: t, identityFingerprint: n }) {
 		await u.signIn(e, n);
 	}
 	l.device = l.state.device;
-	let d = await fy(r, u, s, a("outbox"));
+	let d = await py(r, u, s, a("outbox"));
 	l.client = d, addEventListener("online", () => d.reconnect());
 	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void u.active(), { passive: !0 });
 	return d;
 }
-async function dy(e, t, n) {
+async function fy(e, t, n) {
 	let r = await e.get("trust") ?? await ug(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await lg(r, n));
 }
-async function fy(e, t, n, r) {
-	return oy.start({
+async function py(e, t, n, r) {
+	return sy.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new cy(() => t.keys()),
-		outbox: new ly(n, r),
+		keyring: new ly(() => t.keys()),
+		outbox: new uy(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -12202,27 +12237,27 @@ async function fy(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function py() {
+function my() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function my({ server: e, id: t, key: n, identityFingerprint: r }) {
-	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = zg();
-	r && await dy(o, a, r);
-	let s = null, c = new Mg({
+async function hy({ server: e, id: t, key: n, identityFingerprint: r }) {
+	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = Bg();
+	r && await fy(o, a, r);
+	let s = null, c = new Ng({
 		origin: i,
 		vault: o,
 		deviceName: "",
 		fetch: a,
-		alone: py(),
+		alone: my(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || s?.close();
 		}
 	});
-	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await fy(i, c, o, py()), s;
+	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await py(i, c, o, my()), s;
 }
-export { i as Failure, _g as Meeting, r as SottoRoom, my as connectBot, uy as connectMessaging, ng as isBot, gg as join, bv as locateMatches };
+export { i as Failure, _g as Meeting, r as SottoRoom, hy as connectBot, dy as connectMessaging, ng as isBot, gg as join, xv as locateMatches };

@@ -15,6 +15,7 @@ import { fetchIssuer, fingerprintOf } from './issuer';
 import type { Issuer } from './issuer';
 import { Kms } from './kms';
 import type { Way } from './line';
+import { PendingSignIn } from './pending';
 import { inPairs, inWords, offered, readKnown, same } from './trust';
 import type { Known } from './trust';
 import type { Vault } from './vault';
@@ -64,6 +65,8 @@ const seenMs = 30_000;
 const attestationGraceMs = 10 * 60_000;
 
 export class Agent {
+  /** For the worker's sign-in services. */
+  readonly pendingSignIn: PendingSignIn;
   private readonly with: Surroundings;
   private state: AccountState = nobody;
   private known: Known | null = null;
@@ -78,6 +81,11 @@ export class Agent {
 
   constructor(surroundings: Surroundings) {
     this.with = surroundings;
+    this.pendingSignIn = new PendingSignIn({
+      vault: surroundings.vault, deviceName: surroundings.deviceName,
+      request: (method, path, request) => this.request(method, path, request),
+      openSession: (grant, device) => this.begin(grant, device),
+    });
   }
 
   /** Reads what is kept, and asks the appliance whom to trust if nobody has told yet. */

@@ -10,6 +10,7 @@ export interface Contents {
   device: Device;
   trust: Known;
   session: Kept;
+  signIn: Device; // the key of an unfinished sign-in
   outbox: StoredOutbox;
 }
 

@@ -1,0 +1,74 @@
+// A sign-in that takes several requests. It lives in the worker and owns the new device key, which
+// is stored so that the sign-in survives a navigation to an identity provider. The page cannot call
+// it, because its responses contain tokens.
+
+import { Failure } from '../api';
+import { newDevice } from './device';
+import type { Device } from './device';
+import type { Grant, Request } from './identity';
+import type { Vault } from './vault';
+
+export type FactorMethod = 'totp' | 'passkey' | 'recovery';
+
+/** The service asks for a second factor. With `enroll`, the account has none and must add one. */
+export interface SecondFactorStep { readonly flow: string; readonly enroll: boolean; readonly methods: readonly FactorMethod[] }
+
+/** What the page learns from a step. Without `secondFactor` and `recoveryCodes`, the user is signed in. */
+export interface SignInProgress {
+  readonly secondFactor?: SecondFactorStep;
+  /** To be shown once. The user is signed in after `finish`. */
+  readonly recoveryCodes?: readonly string[];
+}
+
+export interface SignInHost {
+  readonly vault: Vault;
+  readonly deviceName: string;
+  request<T>(method: string, path: string, request: Request): Promise<T>;
+  /** Stores the session and tells the page. */
+  openSession(grant: Grant, device: Device): Promise<void>;
+}
+
+export class PendingSignIn {
+  private readonly host: SignInHost;
+  private device: Device | null = null;
+  private withheld: Grant | null = null; // until the user has saved the recovery codes
+
+  constructor(host: SignInHost) {
+    this.host = host;
+  }
+
+  get deviceName(): string {
+    return this.host.deviceName;
+  }
+
+  /** Creates the device key of a new sign-in. */
+  async start(): Promise<void> {
+    this.withheld = null;
+    this.device = await newDevice();
+    await this.host.vault.put('signIn', this.device);
+  }
+
+  /** Posts a request with a proof of that key. `once` forbids sending it again if the response is lost. */
+  async post<T>(path: string, body: object, once = false): Promise<T> {
+    this.device ??= (await this.host.vault.get('signIn')) ?? null;
+    if (!this.device) throw new Failure('flow_expired');
+    return this.host.request<T>('POST', path, { body, device: this.device, once });
+  }
+
+  /** Posts a request whose response is a SignInStep, and signs in if that has a session. */
+  async step(path: string, body: object, once = true): Promise<SignInProgress> {
+    const { session, ...progress } = await this.post<SignInProgress & { session?: Grant }>(path, body, once);
+    this.withheld = session ?? null;
+    if (!progress.recoveryCodes) await this.finish();
+    return progress;
+  }
+
+  /** Opens the session that the last step has returned, if any. */
+  async finish(): Promise<void> {
+    const { withheld, device } = this;
+    if (!withheld || !device) return;
+    this.withheld = this.device = null;
+    await this.host.vault.delete('signIn');
+    await this.host.openSession(withheld, device);
+  }
+}
