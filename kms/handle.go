@@ -137,6 +137,8 @@ func (s *Server) do(ctx context.Context, who wire.Caller, r *wire.Request, out *
 		out.Withdrawn, out.Last, err = resources.Withdrawals(ctx, who, r.After)
 	case wire.OpCreateDisclosure:
 		out.Status, err = wire.StatusCreated, s.approveDisclosure(ctx, who, *r.Disclosure)
+	case wire.OpCreateCommand:
+		out.Output, err = s.runCommand(ctx, who, *r.Command)
 	default:
 		err = wire.Refuse(wire.StatusBadRequest, "unknown operation")
 	}

@@ -136,6 +136,7 @@ type Parts struct {
 	Consents  Consents       // nil: a ping reports no consent
 
 	Disclosures Disclosures // nil: all are refused
+	Commands    Commands    // nil: all are refused
 }
 
 // Server is a KMS. All methods may be called from any goroutine.

@@ -29,6 +29,8 @@ const (
 	CausePeer      Cause = "certificate of another KMS is not accepted"
 	CauseGate      Cause = "shut out"
 	CauseEarly     Cause = "request before the session was opened"
+
+	CauseCommandToken Cause = "cloud token of a command is invalid or belongs to another device"
 )
 
 // connection implements chanserver.Handler: it authenticates the sessions of one connection and

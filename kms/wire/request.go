@@ -27,6 +27,7 @@ const (
 	OpDeleteAuthorization    // let a user in no more; the resource gets a new current key
 	OpWithdrawals            // learn what users of the asking KMS's domain have lost
 	OpCreateDisclosure       // verify a compliance officer's role and audit the request
+	OpCreateCommand          // run an administrative command
 )
 
 // op describes an operation: how it is written, and which members it has beyond method, uri and requestId.
@@ -54,6 +55,7 @@ var ops = [...]op{
 	OpDeleteAuthorization: {method: "delete", collection: "authorizations", object: true},
 	OpWithdrawals:         {method: "retrieve", collection: "withdrawals", allowed: []string{"after"}},
 	OpCreateDisclosure:    {method: "create", collection: "disclosures", required: []string{"disclosure"}},
+	OpCreateCommand:       {method: "create", collection: "commands", required: []string{"command"}},
 }
 
 // String returns the method and the shape of the uri.
@@ -95,6 +97,7 @@ type Request struct {
 	After        int       // number that the last answer about withdrawals had; 0: none yet
 
 	Disclosure *Disclosure
+	Command    *Command
 }
 
 // Client says who holds the channel: a user or service by a token and the key it is bound to, or another KMS by its certificate.
@@ -149,6 +152,10 @@ func AppendRequest(dst []byte, r *Request, host string) ([]byte, error) {
 	if r.Disclosure != nil {
 		w.name("disclosure")
 		r.Disclosure.append(&w)
+	}
+	if r.Command != nil {
+		w.name("command")
+		r.Command.append(&w)
 	}
 	w.raw("}")
 	out := w.pad(begin)
@@ -244,6 +251,9 @@ func ParseRequest(text []byte, host string) (*Request, *Error) {
 		case "disclosure":
 			r.Disclosure = &Disclosure{}
 			r.Disclosure.parse(&c)
+		case "command":
+			r.Command = &Command{}
+			r.Command.parse(&c)
 		default:
 			c.fail("unknown request member")
 		}

@@ -18,6 +18,8 @@ type Response struct {
 	Last      int   // number to ask for the next ones with
 
 	Consented bool // after a ping: the caller is a plaintext service whose type has consent
+
+	Output string // of a command, as JSON text
 }
 
 // Refusal returns the response that refuses a request.
@@ -91,6 +93,7 @@ func AppendResponse(dst []byte, r *Response) ([]byte, error) {
 	w.uri("currentKeyUri", r.Current)
 	w.uris("resourceUris", r.Withdrawn)
 	w.count("last", r.Last)
+	w.member("output", r.Output)
 	if r.Consented {
 		w.name("consented")
 		w.raw("true")
@@ -147,6 +150,8 @@ func ParseResponse(text []byte) (*Response, error) {
 			r.Withdrawn = c.uris(name, MaxWithdrawn, Resources)
 		case "consented":
 			r.Consented = c.boolean(name)
+		case "output":
+			r.Output = c.text(name, MaxText)
 		case "last":
 			r.Last = c.integer(name, maxNumber)
 		default:

@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
+	"github.com/sotto-edge/sotto/internal/kms/commands"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -151,6 +152,10 @@ func Run(ctx context.Context, c Config) (err error) {
 		Keys: keys, Resources: keys, Tokens: access.WithServices(users, keys), Gate: users, Consents: keyring.ConsentReader{Keyring: keys},
 		Journal: sessionJournal{auditLog, kms.LogJournal{Log: log}}, Peers: peerRoots, Abroad: peers.holder(), Log: log,
 		Disclosures: keyring.DisclosureLog{Keyring: keys},
+		Commands: &commands.Runner{
+			Host: c.Domain, Keyring: keys, Store: database, Barrier: barrier, Lifetime: ctx, Refused: auditLog.AdminRefused,
+			ServiceRemoved: hooks.endSessions,
+		},
 	}, identity)
 	if err != nil {
 		return err

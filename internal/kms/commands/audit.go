@@ -1,0 +1,112 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/wire"
+)
+
+const (
+	// maxScannedRecords bounds the work of one request with a filter.
+	maxScannedRecords = 20_000
+	scanBatch         = 500
+	// maxPageBytes allows for the escaping of the output, which at most doubles it.
+	maxPageBytes = wire.MaxText/2 - 2048
+	maxProblems  = 20
+)
+
+type auditQuery struct {
+	Before  int64         `json:"before"`
+	Limit   int           `json:"limit"`
+	Event   string        `json:"event"` // prefix
+	Actor   string        `json:"actor"` // prefix
+	Outcome audit.Outcome `json:"outcome"`
+}
+
+func (q auditQuery) matches(r audit.Row) bool {
+	return strings.HasPrefix(r.Event, q.Event) && strings.HasPrefix(r.Actor, q.Actor) && (q.Outcome == "" || q.Outcome == r.Outcome)
+}
+
+type auditRecord struct {
+	Row      int64         `json:"row"`
+	Time     time.Time     `json:"time"`
+	Event    string        `json:"event"`
+	Outcome  audit.Outcome `json:"outcome"`
+	Actor    string        `json:"actor,omitempty"`
+	Client   string        `json:"client,omitempty"`
+	Service  string        `json:"service,omitempty"`
+	Via      string        `json:"via,omitempty"`
+	Object   string        `json:"object,omitempty"`
+	Resource string        `json:"resource,omitempty"`
+	Reason   string        `json:"reason,omitempty"`
+}
+
+type auditPage struct {
+	Records []json.RawMessage `json:"records"`
+	Next    int64             `json:"next,omitempty"` // the before of the next page
+}
+
+// listAudit returns the organization's records, newest first. Reading is audited, because the log
+// holds the queries of compliance officers.
+func listAudit(ctx context.Context, c call, q auditQuery) (page auditPage, err error) {
+	if q.Limit, err = checkLimit(q.Limit); err != nil {
+		return page, err
+	}
+	if err := c.Store.View(ctx, func(tx *store.Tx) (err error) {
+		page, err = scanAudit(tx, c.Host, q)
+		return err
+	}); err != nil {
+		return page, err
+	}
+	reason := fmt.Sprintf("%d records", len(page.Records))
+	return page, c.Keyring.Record(ctx, audit.Entry{Org: c.Host, Event: "audit.read", Outcome: audit.Done, Actor: c.actor, Reason: reason})
+}
+
+func scanAudit(tx *store.Tx, org string, q auditQuery) (auditPage, error) {
+	page := auditPage{Records: []json.RawMessage{}, Next: cmp.Or(q.Before, math.MaxInt64)}
+	for size, scanned := 0, 0; scanned < maxScannedRecords; scanned += scanBatch {
+		rows, err := audit.Last(tx, org, page.Next, scanBatch)
+		if err != nil {
+			return page, err
+		}
+		for _, r := range rows {
+			if q.matches(r) {
+				text, err := json.Marshal(auditRecord{r.Seq, r.At.UTC(), r.Event, r.Outcome, r.Actor, r.Client, r.Service, r.Via, r.Object, r.Resource, r.Reason})
+				if size += len(text) + 1; err != nil || size > maxPageBytes || len(page.Records) == q.Limit {
+					return page, err
+				}
+				page.Records = append(page.Records, text)
+			}
+			page.Next = r.Seq
+		}
+		if len(rows) < scanBatch {
+			page.Next = 0
+			break
+		}
+	}
+	return page, nil
+}
+
+type verification struct {
+	Records  int64    `json:"records"`
+	Head     string   `json:"head"` // DOMAIN/ROW/HASH, an anchor for sotto kms audit verify
+	Problems []string `json:"problems"`
+}
+
+func verifyAudit(ctx context.Context, c call, _ none) (verification, error) {
+	report, err := audit.New(c.Barrier, time.Now).Verify(ctx, c.Store, c.Host)
+	out := verification{Records: report.Rows, Head: fmt.Sprintf("%s/%d/%s", c.Host, report.Head.Seq, hex.EncodeToString(report.Head.Hash[:])), Problems: []string{}}
+	for _, p := range report.Problems[:min(len(report.Problems), maxProblems)] {
+		out.Problems = append(out.Problems, p.String())
+	}
+	return out, err
+}

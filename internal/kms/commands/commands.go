@@ -1,0 +1,154 @@
+// Package commands implements the administrative commands of the KMS protocol
+// (docs/reference/kms-commands.md). Pass a [Runner] to kms.New.
+//
+// Guarantees:
+//   - Every command needs an account with a role. A decision of the organization also needs an
+//     officer's credential, and the audit log names both.
+//   - No command appoints an officer without a credential, or creates a service account. Those need
+//     the KMS's own socket, so accounts alone cannot obtain plaintext access.
+//   - No output contains a key.
+package commands
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/internal/issuer"
+	"github.com/sotto-edge/sotto/internal/store"
+	"github.com/sotto-edge/sotto/kms/audit"
+	"github.com/sotto-edge/sotto/kms/keyring"
+	"github.com/sotto-edge/sotto/kms/seal"
+	"github.com/sotto-edge/sotto/kms/wire"
+)
+
+// Runner implements kms.Commands. All fields are required.
+type Runner struct {
+	Host    string
+	Keyring *keyring.Keyring
+	Store   *store.Store
+	Barrier *seal.Barrier
+	// Lifetime bounds a key rotation, which continues when its client disconnects.
+	Lifetime context.Context
+	// Refused audits a request without the necessary role or credential.
+	Refused func(caller wire.Caller, reason string)
+	// ServiceRemoved ends the sessions of a service account.
+	ServiceRemoved func(account string)
+}
+
+// call is an authorized command.
+type call struct {
+	*Runner
+	actor string // the officer if the command needs one, or else the account
+	input string
+}
+
+type definition struct {
+	permissions  []string // the caller needs one of them
+	needsOfficer bool
+	run          func(context.Context, call) (any, error)
+}
+
+// findDefinition returns a definition without a function for an unknown name.
+func findDefinition(name string) definition {
+	viewers, changers, auditors := []string{issuer.SeesKeys}, []string{issuer.ChangesKeys}, []string{issuer.ChangesKeys, issuer.Compliance}
+	return map[string]definition{
+		"get-state":        {viewers, false, withInput(getState)},
+		"list-resources":   {viewers, false, withInput(listResources)},
+		"get-resource":     {viewers, false, withInput(getResource)},
+		"rotate-kek":       {changers, false, withInput(rotateKEK)},
+		"rotate-resource":  {changers, false, withInput(rotateResource)},
+		"withdraw-consent": {changers, false, withInput(withdrawConsent)},
+		"remove-service":   {changers, false, withInput(removeService)},
+		"list-audit":       {auditors, false, withInput(listAudit)},
+		"verify-audit":     {auditors, false, withInput(verifyAudit)},
+		"give-consent":     {viewers, true, withInput(giveConsent)},
+		"approve-service":  {viewers, true, withInput(approveService)},
+		"add-officer":      {viewers, true, withInput(addOfficer)},
+		"remove-officer":   {viewers, true, withInput(removeOfficer)},
+		"request-deletion": {viewers, true, withInput(requestDeletion)},
+		"approve-deletion": {viewers, true, withInput(approveDeletion)},
+		"cancel-deletion":  {viewers, true, withInput(cancelDeletion)},
+	}[name]
+}
+
+// withInput decodes the input of a command strictly.
+func withInput[In, Out any](run func(context.Context, call, In) (Out, error)) func(context.Context, call) (any, error) {
+	return func(ctx context.Context, c call) (any, error) {
+		var in In
+		if c.input != "" {
+			decoder := json.NewDecoder(strings.NewReader(c.input))
+			decoder.DisallowUnknownFields()
+			if !json.Valid([]byte(c.input)) || decoder.Decode(&in) != nil {
+				return nil, refuse(wire.StatusBadRequest, "bad_request", "the input is malformed or has an unknown member")
+			}
+		}
+		return run(ctx, c, in)
+	}
+}
+
+// RunCommand implements kms.Commands.
+func (r *Runner) RunCommand(ctx context.Context, caller wire.Caller, permissions string, command wire.Command) (string, error) {
+	d := findDefinition(command.Name)
+	if d.run == nil {
+		return "", refuse(wire.StatusBadRequest, "bad_request", "unknown command")
+	}
+	if !slices.ContainsFunc(d.permissions, func(p string) bool { return issuer.May(permissions, p) }) {
+		r.Refused(caller, command.Name+": no role allows it")
+		return "", refuse(wire.StatusForbidden, "forbidden", "your roles do not allow this command")
+	}
+	c := call{Runner: r, actor: caller.User + "@" + caller.Domain, input: command.Input}
+	if d.needsOfficer {
+		officer, err := r.Keyring.Officer(ctx, command.Officer.Expose())
+		if errors.Is(err, keyring.ErrOfficer) {
+			r.Refused(caller, command.Name+": invalid officer credential")
+		} else if err == nil {
+			err = r.Keyring.Record(ctx, audit.Entry{
+				Org: r.Host, Event: "officer.authenticate", Outcome: audit.Done, Actor: c.actor, Client: caller.Device, Object: officer, Reason: command.Name,
+			})
+		}
+		if err != nil {
+			return "", describeError(err)
+		}
+		c.actor = officer
+	}
+	out, err := d.run(ctx, c)
+	if err != nil {
+		return "", describeError(err)
+	}
+	text, err := json.Marshal(out)
+	return string(text), err
+}
+
+// refuse returns a refusal whose reason begins with a stable code.
+func refuse(status int, code, detail string) *wire.Error {
+	return wire.Refuse(status, code+": "+detail)
+}
+
+func describeError(err error) error {
+	for _, known := range []struct {
+		err    error
+		status int
+		code   string
+	}{
+		{keyring.ErrOfficer, wire.StatusForbidden, "officer_required"},
+		{keyring.ErrSame, wire.StatusForbidden, "same_officer"},
+		{keyring.ErrName, wire.StatusBadRequest, "bad_name"},
+		{keyring.ErrDays, wire.StatusBadRequest, "bad_request"},
+		{keyring.ErrService, wire.StatusBadRequest, "bad_request"},
+		{keyring.ErrNobody, wire.StatusBadRequest, "not_found"},
+		{keyring.ErrStay, wire.StatusConflict, "last_officers"},
+		{keyring.ErrKey, wire.StatusConflict, "wrong_key"},
+		{keyring.ErrDeletion, wire.StatusConflict, "conflict"},
+		{keyring.ErrMany, wire.StatusConflict, "conflict"},
+		{seal.ErrSealed, wire.StatusUnavailable, "busy"},
+		{store.ErrUnavailable, wire.StatusUnavailable, "busy"},
+	} {
+		if errors.Is(err, known.err) {
+			return refuse(known.status, known.code, strings.TrimPrefix(known.err.Error(), "keyring: "))
+		}
+	}
+	return err
+}
