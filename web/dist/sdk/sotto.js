@@ -9820,6 +9820,17 @@ var _g = class {
 	async deauthorize(e) {
 		return String((await this.ask("delete", e)).currentKeyUri);
 	}
+	async runCommand(e) {
+		await this.ask("update", "/ping");
+		let t = await this.asking.ask({
+			requestId: Tr(),
+			method: "create",
+			uri: "/commands",
+			command: e
+		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
+		if (n) throw new i(n, r);
+		return String(Sg(t).output);
+	}
 	close() {
 		this.asking.close();
 	}
@@ -10026,6 +10037,9 @@ var Og = class {
 	}
 	async lookUpPeople(e) {
 		return (await this.authorized("POST", "/v1/directory/lookup", { ids: e })).entries ?? [];
+	}
+	async callIdentity(e, t, n) {
+		return this.authorized(e, t, n);
 	}
 	async rename(e) {
 		await this.authorized("PUT", "/v1/me", { name: e }), await this.fresh(this.kept?.grant.cloudToken);

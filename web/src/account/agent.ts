@@ -163,6 +163,11 @@ export class Agent {
     return (await this.authorized<{ entries: DirectoryEntry[] | null }>('POST', '/v1/directory/lookup', { ids })).entries ?? [];
   }
 
+  /** Calls the identity API as the signed-in user, through the secure channel. */
+  async callIdentity(method: string, path: string, body?: object): Promise<unknown> {
+    return this.authorized<unknown>(method, path, body);
+  }
+
   async rename(name: string): Promise<void> {
     await this.authorized('PUT', '/v1/me', { name });
     await this.fresh(this.kept?.grant.cloudToken); // the name stands in the tokens

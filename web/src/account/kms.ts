@@ -42,6 +42,9 @@ export interface NewResource {
   count?: number;
 }
 
+/** An administrative command. `bearer` is the cloud token, and `input` is JSON text. */
+export interface Command { name: string; bearer: string; officer?: string; input?: string }
+
 /** Who asks: the token is asked for again before each request. One that the service has refused is not to come again. */
 export interface Caller { id: string; device: Device; token(refused?: string): Promise<string> }
 
@@ -106,6 +109,15 @@ export class Kms {
   /** Lets a user fetch nothing more; returns the new current key. */
   async deauthorize(authorizationUri: string): Promise<string> {
     return String((await this.ask('delete', authorizationUri))['currentKeyUri']);
+  }
+
+  /** Runs a command of docs/reference/kms-commands.md, and returns its output. It is not repeated after a lost response. */
+  async runCommand(command: Command): Promise<string> {
+    await this.ask('update', '/ping'); // opens or renews the session
+    const answer = await this.asking.ask({ requestId: random(), method: 'create', uri: '/commands', command }, false);
+    const [, code, detail] = /^([a-z_]+): (.*)$/s.exec(String(answer['reason'] ?? '')) ?? [];
+    if (code) throw new Failure(code, detail);
+    return String(accepted(answer)['output']);
   }
 
   close(): void {
