@@ -19,6 +19,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"strings"
 	"time"
@@ -64,13 +65,19 @@ type head struct {
 
 // claims is RFC 9449 §4.2.
 type claims struct {
-	ID     string `json:"jti"`
-	Method string `json:"htm"`
-	URL    string `json:"htu"`
-	Issued int64  `json:"iat"`
-	Token  string `json:"ath,omitempty"`
-	Nonce  string `json:"nonce,omitempty"`
-	Body   string `json:"bh,omitempty"` // ours: hash of the body
+	ID     string  `json:"jti"`
+	Method string  `json:"htm"`
+	URL    string  `json:"htu"`
+	Issued float64 `json:"iat"` // a NumericDate may have a fraction (RFC 7519 §2)
+	Token  string  `json:"ath,omitempty"`
+	Nonce  string  `json:"nonce,omitempty"`
+	Body   string  `json:"bh,omitempty"` // ours: hash of the body
+}
+
+// issuedAt returns iat. It clamps the value, because an overflowing conversion is platform-dependent.
+func (c claims) issuedAt() time.Time {
+	seconds, fraction := math.Modf(min(max(c.Issued, 0), 1<<40))
+	return time.Unix(int64(seconds), int64(fraction*1e9))
 }
 
 // Request is what a proof is for.
@@ -102,7 +109,7 @@ func Prove(signer crypto.Signer, r Request, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("dpop: %w", err)
 	}
-	c, err := json.Marshal(claims{ID: id.Secret(), Method: r.Method, URL: trim(r.URL), Issued: now.Unix(), Token: hash(r.Token), Nonce: r.Nonce, Body: hash(string(r.Body))})
+	c, err := json.Marshal(claims{ID: id.Secret(), Method: r.Method, URL: trim(r.URL), Issued: float64(now.Unix()), Token: hash(r.Token), Nonce: r.Nonce, Body: hash(string(r.Body))})
 	if err != nil {
 		return "", fmt.Errorf("dpop: %w", err)
 	}

@@ -115,7 +115,7 @@ func (v *Verifier) checkReplay(key token.ProofKey, c claims, account string) err
 		return err
 	}
 	// The second window allows for a process whose clock is behind.
-	switch added, err := v.cfg.Shared.Add(mark, time.Unix(c.Issued, 0).Add(2*v.cfg.Window)); {
+	switch added, err := v.cfg.Shared.Add(mark, c.issuedAt().Add(2*v.cfg.Window)); {
 	case err != nil:
 		return ErrNonce
 	case !added:
@@ -149,7 +149,7 @@ func (v *Verifier) fresh(c claims) bool {
 	if c.Nonce != "" || v.cfg.NonceOnly {
 		return v.fromHere(c.Nonce, now)
 	}
-	made := time.Unix(c.Issued, 0)
+	made := c.issuedAt()
 	return !made.Before(v.started) && made.After(now.Add(-v.cfg.Window)) && made.Before(now.Add(v.cfg.Window))
 }
 
