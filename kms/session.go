@@ -42,11 +42,12 @@ type connection struct {
 	// Owned by the goroutine that runs Serve.
 	authDeadline time.Time // by when the client must authenticate; zero once it has
 	binding      []byte
-	proof        string      // thumbprint of the key that the session was opened with
-	until        time.Time   // when the token or the session expires; zero until authenticated
-	longest      time.Time   // when the session expires regardless of renewals
-	bearer       wire.Bearer // the current token; empty for a peer KMS
-	judged       int64       // Server.judgements when bearer was last verified
+	proof        string       // thumbprint of the key that the session was opened with
+	until        time.Time    // when the token or the session expires; zero until authenticated
+	longest      time.Time    // when the session expires regardless of renewals
+	bearer       wire.Bearer  // the current token; empty for a peer KMS
+	scoped       token.Claims // of bearer, for its scopes
+	judged       int64        // Server.judgements when bearer was last verified
 
 	mu     sync.Mutex
 	caller wire.Caller
@@ -110,7 +111,7 @@ func (c *connection) SessionEnded() {
 	clear(c.binding)
 	c.binding, c.proof = nil, ""
 	c.until, c.longest = time.Time{}, time.Time{}
-	c.bearer, c.judged = wire.Bearer{}, 0
+	c.bearer, c.judged, c.scoped = wire.Bearer{}, 0, token.Claims{}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.caller = wire.Caller{}
@@ -140,6 +141,11 @@ func (c *connection) HandleMessage(ctx context.Context, plaintext []byte) bool {
 		return false
 	}
 	who := c.who()
+	if scopes := listScopes(r.Op); !c.scoped.Allows(scopes...) {
+		who.Request = r.ID
+		c.refused(ctx, who, causeScope)
+		return c.answer(ctx, wire.Refusal(r.ID, wire.Refuse(wire.StatusForbidden, token.DescribeMissingScope(scopes...))))
+	}
 	return c.conn.Go(ctx, func() bool { return c.answer(ctx, c.server.handle(ctx, who, r)) })
 }
 
@@ -232,6 +238,7 @@ func (c *connection) identify(r *wire.Request) (who wire.Caller, until time.Time
 	}
 	claims, cause := c.claims(r.Client.Bearer, now)
 	who.User, who.Domain, who.Device, who.Service, who.Token = claims.Subject, claims.Domain, claims.Device, claims.Service, claims.ID
+	c.scoped = claims
 	switch {
 	case cause != "":
 	case claims.Proof != r.Client.Key.Thumbprint():
@@ -244,7 +251,7 @@ func (c *connection) identify(r *wire.Request) (who wire.Caller, until time.Time
 
 // claims verifies a token.
 func (c *connection) claims(bearer wire.Bearer, now time.Time) (token.Claims, Cause) {
-	claims, err := c.server.parts.Tokens.Verify(bearer.Expose(), token.KMS, now)
+	claims, err := token.VerifyScoped(c.server.parts.Tokens.Verify, bearer.Expose(), token.KMS, now)
 	switch {
 	case errors.Is(err, token.ErrExpired):
 		return claims, CauseExpired
@@ -279,7 +286,7 @@ func (c *connection) renew(ctx context.Context, r *wire.Request) bool {
 		c.refused(ctx, fresh, cause)
 		return c.answer(ctx, wire.Refusal(r.ID, errUnauthenticated()))
 	}
-	c.until = c.capped(claims.Expires)
+	c.until, c.scoped = c.capped(claims.Expires), claims
 	c.bearer, c.judged = r.Client.Bearer, judged
 	c.mu.Lock()
 	c.caller.Token, c.caller.Device = claims.ID, claims.Device

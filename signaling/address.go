@@ -114,6 +114,10 @@ func (s *Service) personal(ctx context.Context) (string, error) {
 	if account == "" {
 		return "", refuse(wire.Unauthorized, "a personal room requires an account", "sign in")
 	}
+	// The host token of this room would outlast the authorization of an OAuth client.
+	if a, ok := s.cfg.Accounts.(interface{ IsApplication(context.Context) bool }); ok && a.IsApplication(ctx) {
+		return "", refuse(wire.Forbidden, "an application cannot open a personal room", "create or schedule a meeting instead")
+	}
 	room, err := s.cfg.Addresses.Personal(ctx, account)
 	if err != nil {
 		return "", err

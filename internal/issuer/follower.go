@@ -141,13 +141,18 @@ func (f *Follower) believe(about *About) {
 // another question.
 func (f *Follower) Verify(text string, audience token.Audience, now time.Time) (token.Claims, error) {
 	claims, err := f.verifier.Load().Verify(text, audience, now)
-	if err != nil || audience != token.Cloud {
+	if err != nil || audience != token.Cloud && audience != token.Application {
 		return claims, err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e, ok := f.roles[claims.Subject]; ok && !claims.Expires.After(e.Until) {
-		claims.Role = e.Role
+		// An integration loses a permission with its user, but never gains one.
+		if !claims.IsIntegration() {
+			claims.Role = e.Role
+		} else if !May(e.Role, claims.Role) {
+			claims.Role = ""
+		}
 	}
 	return claims, nil
 }

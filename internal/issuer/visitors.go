@@ -23,6 +23,8 @@ type Visitors struct {
 	Proofs *dpop.Verifier
 	// SignedOut says whether a device was signed out. Nil: nobody knows.
 	SignedOut func(device string) bool
+	// Applications also accepts the tokens of OAuth clients. The caller must then check Claims.Allows.
+	Applications bool
 }
 
 // Recognise returns what the token says of the sender. url is what his proof has to name, and body what it has to be for, if somebody on
@@ -33,7 +35,7 @@ func (v Visitors) Recognise(r *http.Request, url string, body []byte, now time.T
 		text = ""
 	}
 	text = strings.TrimSpace(text)
-	claims, err := v.Tokens.Verify(text, token.Cloud, now)
+	claims, err := v.verifyToken(text, now)
 	if err != nil {
 		return claims, err
 	}
@@ -42,4 +44,11 @@ func (v Visitors) Recognise(r *http.Request, url string, body []byte, now time.T
 		err = ErrSignedOut
 	}
 	return claims, err
+}
+
+func (v Visitors) verifyToken(text string, now time.Time) (token.Claims, error) {
+	if v.Applications {
+		return token.VerifyScoped(v.Tokens.Verify, text, token.Cloud, now)
+	}
+	return v.Tokens.Verify(text, token.Cloud, now)
 }

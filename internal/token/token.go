@@ -77,6 +77,7 @@ type Claims struct {
 	Device  string // the one that it was given to, which may be signed out before the token ends; may be empty
 	Proof   string // thumbprint of the ProofKey that its bearer must prove to hold; empty: none
 	Groups  string // IDs of the user's groups, separated by spaces; in cloud tokens only
+	Scope   string // OAuth scopes, separated by spaces; in the tokens of applications only
 }
 
 // InGroup reports whether the user was in a group when the token was issued.
@@ -97,6 +98,7 @@ type payload struct {
 	Confirm  *confirm `json:"cnf,omitempty"`
 	Metadata string   `json:"met,omitempty"`
 	Groups   string   `json:"grp,omitempty"`
+	Scope    string   `json:"scope,omitempty"`
 }
 
 // confirm is RFC 7800 §3.1 with the member of RFC 9449 §6.1.
@@ -119,7 +121,7 @@ func (s *Signer) Sign(c Claims) (string, error) {
 	}
 	p := payload{
 		Audience: c.Audience, Room: c.Room, Role: c.Role, Name: c.Name, ID: c.ID, Expires: c.Expires.Unix(),
-		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups,
+		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups, Scope: c.Scope,
 	}
 	if c.Proof != "" {
 		p.Confirm = &confirm{c.Proof}
@@ -185,7 +187,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 	}
 	c := Claims{
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),
-		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups,
+		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups, Scope: p.Scope,
 	}
 	if p.Confirm != nil {
 		c.Proof = p.Confirm.Thumbprint

@@ -102,7 +102,7 @@ func newMessagingAuthenticator(cfg config.Config, follower *issuer.Follower, rep
 	// A proof is remembered for up to two minutes, and an account makes six requests for each write
 	// that it is allowed.
 	proofs := dpop.NewVerifier(dpop.Config{Remembered: 1_000_000, PerAccount: 6 * 130 * cfg.Messaging.WritesPerSecond, Shared: replays})
-	return messagingAuthenticator{issuer.Visitors{Tokens: follower, Proofs: proofs, SignedOut: follower.SignedOut}, strings.TrimRight(cfg.Server.URL, "/")}
+	return messagingAuthenticator{issuer.Visitors{Tokens: follower, Proofs: proofs, SignedOut: follower.SignedOut, Applications: true}, strings.TrimRight(cfg.Server.URL, "/")}
 }
 
 // Authenticate implements api.Authenticator.

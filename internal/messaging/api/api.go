@@ -67,6 +67,7 @@ type Server struct {
 	mux           *http.ServeMux
 	api           huma.API
 	reads, writes *limiter
+	scopes        map[string][]string // by pattern of mux
 
 	requests, unauthorized, rateLimited, refused, failed atomic.Int64
 
@@ -80,7 +81,7 @@ func New(cfg Config) *Server {
 	if cfg.Federation == nil {
 		cfg.Federation = standalone{}
 	}
-	s := &Server{cfg: cfg, mux: http.NewServeMux(), closing: make(chan struct{}), reads: newLimiter(5 * cfg.WritesPerSecond), writes: newLimiter(cfg.WritesPerSecond)}
+	s := &Server{cfg: cfg, mux: http.NewServeMux(), scopes: map[string][]string{}, closing: make(chan struct{}), reads: newLimiter(5 * cfg.WritesPerSecond), writes: newLimiter(cfg.WritesPerSecond)}
 	config := huma.DefaultConfig("Sotto messaging", "1")
 	config.Info.Description = "Spaces and their encrypted messages. See docs/reference/messaging-api.md for encryption and the event socket."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
@@ -125,6 +126,7 @@ func Reply[T any](body T, err error) (*Body[T], error) { return &Body[T]{body}, 
 // *wire.Problem are logged and hidden from the client. Call it before the first request.
 func Register[I, O any](s *Server, op huma.Operation, handle func(ctx context.Context, actor string, in *I) (*O, error)) {
 	op.Path, op.Security = wire.BasePath+op.Path, []map[string][]string{{"dpop": {}, "token": {}}}
+	s.scopes[op.Method+" "+op.Path] = listScopes(op.OperationID)
 	if op.MaxBodyBytes == 0 {
 		op.MaxBodyBytes = maxBodyBytes
 	}
@@ -152,7 +154,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	// No request is authorized by a cookie or an address, so pages of any origin may call.
 	header.Set("Access-Control-Allow-Origin", "*")
-	header.Set("Access-Control-Expose-Headers", dpop.NonceHeader+", Retry-After")
+	header.Set("Access-Control-Expose-Headers", dpop.NonceHeader+", Retry-After, WWW-Authenticate")
 	switch {
 	case r.Method == http.MethodOptions:
 		header.Set("Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE")
@@ -196,7 +198,9 @@ func (s *Server) ServeAs(w http.ResponseWriter, r *http.Request, caller Caller) 
 		s.WriteError(w, wire.Errorf(wire.CodeRateLimited, "too many requests; the limit is %d per second", limits.perSecond))
 		return
 	}
-	if forwarded, err := s.cfg.Federation.Forward(w, r, caller); err != nil {
+	if err := s.checkRequestScope(w, r, caller); err != nil {
+		s.WriteError(w, err)
+	} else if forwarded, err := s.cfg.Federation.Forward(w, r, caller); err != nil {
 		s.WriteError(w, err)
 	} else if !forwarded {
 		s.mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))

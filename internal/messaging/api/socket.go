@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const (
@@ -212,6 +213,9 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 	request.Header.Set("Authorization", command.Authorization)
 	request.Header.Set(dpop.Header, command.Proof)
 	caller, err := k.server.authenticate(request)
+	if err == nil {
+		err = checkScope(caller, token.ScopeMessagesRead)
+	}
 	switch {
 	case err != nil:
 	case k.subscription == nil:
@@ -229,6 +233,11 @@ func (k *socket) authenticate(command wire.Command) (wire.Event, error) {
 }
 
 func (k *socket) execute(ctx context.Context, command wire.Command) error {
+	if command.Type != wire.TypeWatch {
+		if err := checkScope(k.caller, token.ScopeMessagesWrite); err != nil {
+			return err
+		}
+	}
 	switch command.Type {
 	case wire.TypeTyping:
 		if forwarded, err := k.server.cfg.Federation.ForwardTyping(ctx, k.caller.Account, command.Space, command.Thread); forwarded || err != nil {

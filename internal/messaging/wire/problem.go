@@ -19,6 +19,8 @@ const (
 	CodeUnavailable  = "unavailable"
 	CodeInternal     = "internal"
 
+	CodeInsufficientScope = "insufficient_scope"
+
 	CodeFilePolicy    = "file_policy"
 	CodeQuotaExceeded = "quota_exceeded"
 	CodeNoFileStorage = "no_file_storage"
@@ -30,7 +32,7 @@ var statusOfCode = map[string]int{
 	CodeForbidden: http.StatusForbidden, CodeNotFound: http.StatusNotFound, CodeConflict: http.StatusConflict,
 	CodeStaleEpoch: http.StatusConflict, CodeTooLarge: http.StatusRequestEntityTooLarge,
 	CodeRateLimited: http.StatusTooManyRequests, CodeUnavailable: http.StatusServiceUnavailable,
-	CodeInternal: http.StatusInternalServerError,
+	CodeInternal: http.StatusInternalServerError, CodeInsufficientScope: http.StatusForbidden,
 
 	CodeFilePolicy: http.StatusForbidden, CodeQuotaExceeded: http.StatusForbidden, CodeNoFileStorage: http.StatusForbidden,
 	CodeUploadMissing: http.StatusConflict,

@@ -39,7 +39,7 @@ type Accounts struct {
 func New(tokens *signaling.Tokens, domain, url string, follower *issuer.Follower, log *slog.Logger) *Accounts {
 	return &Accounts{
 		Tokens: tokens, domain: domain, issuer: follower, url: strings.TrimRight(url, "/"), log: log,
-		visitors: issuer.Visitors{Tokens: follower, Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut},
+		visitors: issuer.Visitors{Tokens: follower, Proofs: dpop.NewVerifier(dpop.Config{}), SignedOut: follower.SignedOut, Applications: true},
 	}
 }
 
@@ -123,6 +123,10 @@ func (a *Accounts) Middleware(next http.Handler) http.Handler {
 			claims, err := a.authenticate(r)
 			if err != nil {
 				a.reject(w, r, claims, err)
+				return
+			}
+			if !claims.Allows(token.ScopeMeetings) {
+				rejectScope(w)
 				return
 			}
 			v.account = &claims
