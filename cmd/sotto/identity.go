@@ -27,7 +27,12 @@ type identityServe struct {
 	KMSRoots    string            `name:"kms-roots" help:"CA certificates (PEM) that clients should trust for the KMS. If unset, clients are offered no KMS." placeholder:"FILE"`
 	SocketDir   string            `name:"door" help:"Directory for the Unix sockets that the appliance and the KMS connect to (default: <data>-door)." placeholder:"DIR"`
 	AdminSocket string            `name:"admin" help:"Unix socket for the operator (default: <data>/admin.sock)." placeholder:"PATH"`
-	Listen      string            `help:"Address to serve HTTPS on. Requires --cert; not needed behind an appliance." placeholder:"HOST:PORT"`
+	Listen      string            `help:"Address to serve HTTPS on. Requires --cert, --listen-cert or --listen-self-signed. Browsers behind an appliance do not need it." placeholder:"HOST:PORT"`
+	ListenCert  string            `help:"Certificate chain (PEM) of --listen, reloaded when it changes (default: --cert)." placeholder:"FILE"`
+	ListenKey   string            `help:"Private key (PEM) of --listen-cert." placeholder:"FILE"`
+	SelfSigned  bool              `name:"listen-self-signed" help:"Without --cert and --listen-cert, serve --listen with the self-signed <data>/https/cert.pem."`
+	URL         string            `help:"Public URL of --listen. It is the OAuth issuer, and enables the OAuth endpoints." placeholder:"URL"`
+	Appliance   string            `name:"appliance-url" help:"URL of the appliance, where users authorize applications. Required by --url." placeholder:"URL"`
 	PerSource   int               `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
 	Peers       string            `type:"existingfile" help:"CA certificates (PEM) trusted for the identity services of --peer." placeholder:"FILE"`
 	Peer        map[string]string `name:"peer" help:"Federated installation, such as example.net=wss://meet.example.net. Its users and ours can look each other up by a whole email address. Repeatable." placeholder:"DOMAIN=URL"`
@@ -51,6 +56,7 @@ func (c identityServe) serve(ctx context.Context, env environment) error {
 	return identityserver.Run(ctx, identityserver.Config{
 		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
+		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
 		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: version, Stdout: env.out, Stderr: env.err,
 	})

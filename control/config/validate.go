@@ -98,6 +98,7 @@ func (c Config) validate() []Problem {
 	c.Webhooks.validate(wrong)
 	c.Tracing.validate(wrong)
 	c.KMS.validateSyslog(wrong)
+	c.validateIdentityListener(wrong)
 	switch i := c.Identity; {
 	case i.Domain == "" && i.RelayTokenFile != "":
 		wrong("identity.relay_token_file", "set without domain: set identity.domain to the name of the remote service")

@@ -87,6 +87,7 @@ func identityService(cfg config.Config, data string) supervisor.Service {
 		args = append(args, "--kms-roots="+roots)
 	}
 	args = append(args, directoryPeerArgs(cfg)...)
+	args = append(args, listIdentityListenerFlags(cfg)...)
 	return supervisor.Service{
 		Name: "identity", FallbackUID: 60902, Args: args, Env: []string{enrollment.DatabaseVariable + "=" + cfg.Identity.Database},
 		Dirs: []string{dir, datadir.IdentitySockets(dir)}, ReadySocket: filepath.Join(dir, datadir.IdentityAdminSocket), Console: true,

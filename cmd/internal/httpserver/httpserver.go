@@ -142,15 +142,6 @@ func Service(l net.Listener, h http.Handler, log *slog.Logger) func(context.Cont
 	}
 }
 
-// ServiceTLS is like Service, for HTTPS with the certificate and key in the given files.
-func ServiceTLS(l net.Listener, certFile, keyFile string, h http.Handler, log *slog.Logger) func(context.Context) error {
-	server := newServiceServer(h, log)
-	return func(ctx context.Context) error {
-		defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-		return ignoreClosed(server.ServeTLS(l, certFile, keyFile))
-	}
-}
-
 func newServiceServer(h http.Handler, log *slog.Logger) *http.Server {
 	server := newHTTPServer(h, new(Timeouts), log)
 	server.IdleTimeout = serviceIdleTimeout

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -41,6 +40,9 @@ type Config struct {
 	SocketDir, AdminSocket  string
 	Listen                  string // address for HTTPS; empty: none
 	MaxConnectionsPerSource int    // to Listen; 0: no limit
+	ListenCert, ListenKey   string // PEM files; empty: those of Endpoint
+	SelfSigned              bool   // Listen may do without either
+	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
 
 	Endpoint service.Endpoint
 	Backups  backups.Schedule
@@ -53,8 +55,11 @@ type Config struct {
 func (c *Config) applyDefaults() error {
 	c.SocketDir = cmp.Or(c.SocketDir, datadir.IdentitySockets(c.Data))
 	c.AdminSocket = cmp.Or(c.AdminSocket, filepath.Join(c.Data, datadir.IdentityAdminSocket))
-	if c.Listen != "" && c.Endpoint.Cert == "" {
-		return errors.New("identity: --listen requires --cert, because browsers and other services do not trust a self-signed certificate")
+	if c.Listen != "" && c.Endpoint.Cert == "" && c.ListenCert == "" && !c.SelfSigned {
+		return errors.New("identity: --listen requires --cert or --listen-cert, because browsers and other services do not trust a self-signed certificate")
+	}
+	if err := c.validateListener(); err != nil {
+		return err
 	}
 	if c.MaxConnectionsPerSource < 0 {
 		return errors.New("identity: --max-connections-per-source must be 0 (no limit) or more")
@@ -174,12 +179,9 @@ func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelSe
 		return fail(err)
 	}
 	if c.Listen != "" {
-		l, err := net.Listen("tcp", c.Listen)
-		if err != nil {
+		if err := c.serveHTTPS(group, svc, log); err != nil {
 			return fail(err)
 		}
-		l = httpserver.NewLimiter(c.MaxConnectionsPerSource, log).Wrap(l)
-		group.Go("https", httpserver.ServiceTLS(l, c.Endpoint.Cert, c.Endpoint.Key, svc, log))
 	}
 	relays, err := c.Endpoint.Relays("identity", c.Domain, log)
 	if err != nil {
