@@ -84,6 +84,9 @@ func newHandler(cfg Config, files fs.FS) (*handler, error) {
 	h := &handler{cfg: cfg, assets: make(map[string]asset)}
 	h.framed = strings.Replace(policy, "frame-ancestors 'none'", "frame-ancestors "+strings.Join(cfg.Embedders, " "), 1)
 	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
+		if name == consoleDir {
+			return fs.SkipDir // ConsoleHandler serves it, on the admin listener
+		}
 		if err != nil || d.IsDir() {
 			return err
 		}

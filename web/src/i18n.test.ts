@@ -59,7 +59,7 @@ test('the language is the wish, then the browser’s, then English', () => {
 test('no other module holds text', () => {
   const root = new URL('./', import.meta.url);
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
-    .filter((f) => /\.ts$/.test(f) && !/(\.test|^i18n|^wire|^text\/\w+)\.ts$/.test(f));
+    .filter((f) => /\.ts$/.test(f) && !/(\.test|^i18n|^wire|^text\/\w+|^console\/.*(text|schema))\.ts$/.test(f));
   expect(files.length).toBeGreaterThan(20);
   const found: string[] = [];
   for (const file of files) {

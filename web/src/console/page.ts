@@ -1,0 +1,56 @@
+// The definition of a page. Every file named `*.page.tsx` under this directory registers its default export.
+
+import { createContext } from 'preact';
+import type { FunctionComponent } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { Principal } from './session';
+
+/** The sections of the navigation, in their order. */
+export const sections = ['overview', 'media', 'telephony', 'accounts', 'authentication', 'messaging', 'keys', 'system'] as const;
+
+export type Access = 'none' | 'read' | 'write';
+
+export interface PageProps {
+  /** The route's segments after the page ID. */
+  readonly parameters: readonly string[];
+}
+
+export interface Page {
+  /** The first segment of the route. */
+  readonly id: string;
+  readonly section: (typeof sections)[number];
+  /** The position in the section, lowest first. */
+  readonly order: number;
+  readonly title: () => string;
+  /** Hides the page or its write controls. This is a convenience: the servers enforce the roles. */
+  readonly access: (principal: Principal) => Access;
+  readonly component: FunctionComponent<PageProps>;
+}
+
+export function definePage(page: Page): Page {
+  return page;
+}
+
+/** Grants access to accounts by their roles. An admin token gets none, because the identity service and the KMS do not accept it. */
+export function accountRoles({ read = [], write = [] }: { read?: readonly string[]; write?: readonly string[] }): Page['access'] {
+  return ({ kind, roles }) => {
+    if (kind !== 'account') return 'none';
+    if (roles.some((role) => write.includes(role))) return 'write';
+    return roles.some((role) => read.includes(role)) ? 'read' : 'none';
+  };
+}
+
+/** Grants access by permissions of the admin API, if the installation has `feature`. Without `write`, the page has nothing to change. */
+export function adminPermissions({ read, write = read, feature }: { read: string; write?: string; feature?: string }): Page['access'] {
+  return ({ permissions, features }) => {
+    if (!permissions.includes(read) || (feature && !features.includes(feature))) return 'none';
+    return permissions.includes(write) ? 'write' : 'read';
+  };
+}
+
+export const AccessContext = createContext<Access>('write');
+
+/** Reports whether the current page is writable for the signed-in principal. */
+export function useCanWrite(): boolean {
+  return useContext(AccessContext) === 'write';
+}
