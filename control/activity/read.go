@@ -14,7 +14,8 @@ import (
 
 const (
 	columns = `at, id, kind, event, outcome, reason, actor, source, room, object, times`
-	newest  = ` at >= ? AND (at, id) < (?, ?) AND (? = '' OR kind = ?) ORDER BY at DESC, id DESC LIMIT ?`
+	newest  = ` at >= ? AND (at, id) < (?, ?) AND (? = '' OR kind = ?)
+		AND ? IN ('', event) AND ? IN ('', outcome) AND ? IN ('', source) AND ? IN ('', object) ORDER BY at DESC, id DESC LIMIT ?`
 
 	selectKind = `SELECT ` + columns + ` FROM activity WHERE kind = ? AND` + newest
 )
@@ -34,6 +35,9 @@ type Query struct {
 	Since, Until time.Time
 	Before       string // ID of a row: those that are older
 	Limit        int    // most rows [100]
+
+	Outcome               Outcome
+	Event, Source, Object string
 }
 
 // ErrPlace is the error of a Query whose Before is no ID.
@@ -75,7 +79,7 @@ func (l *Log) Rows(ctx context.Context, q Query) ([]Row, error) {
 	case q.Kind != "":
 		which, args = rowsOf, []any{string(q.Kind)}
 	}
-	args = append(args, since, at, id, string(q.Kind), string(q.Kind), q.Limit)
+	args = append(args, since, at, id, string(q.Kind), string(q.Kind), proper(q.Event), string(q.Outcome), proper(q.Source), proper(q.Object), q.Limit)
 	var out []Row
 	if err := l.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
 		out, err = store.All(tx, which, args, scan)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/sotto-edge/sotto/internal/csvexport"
 )
 
 // Activity knows what was done on the node.
@@ -21,6 +22,8 @@ type ActivityQuery struct {
 	Since, Until      time.Time
 	Before            string // id of a deed: those that are older
 	Limit             int
+
+	Event, Outcome, Source, Object string
 }
 
 // Deed is something that was done, refused, or failed.
@@ -31,7 +34,7 @@ type Deed struct {
 	Event   string    `json:"event" doc:"Event name. For administrator actions, the API operation; for failures, the log message." example:"participant.joined"`
 	Outcome string    `json:"outcome" enum:"done,refused,failed"`
 	Reason  string    `json:"reason,omitempty"`
-	Actor   string    `json:"actor,omitempty" doc:"Account ID of the actor, or the participant ID if the actor has no account."`
+	Actor   string    `json:"actor,omitempty" doc:"Account ID of the actor, admin-token, token:NAME, or the ID of a participant without an account."`
 	Source  string    `json:"source,omitempty" doc:"Source IP address or IPv6 prefix."`
 	Room    string    `json:"room,omitempty"`
 	Object  string    `json:"object,omitempty" doc:"ID of the affected object."`
@@ -64,14 +67,10 @@ func witnessed(tell func(Request)) func(huma.Context, func(huma.Context)) {
 }
 
 type (
-	askActivity struct {
-		Kind   string    `query:"kind" enum:"admin,meeting,security,failure"`
-		Actor  string    `query:"actor" maxLength:"500" doc:"Account ID, or the ID of a participant without an account."`
-		Room   string    `query:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
-		Since  time.Time `query:"since" doc:"Only entries at or after this time."`
-		Until  time.Time `query:"until" doc:"Only entries before this time."`
-		Before string    `query:"before" maxLength:"100" pattern:"^[0-9]{1,18}-[a-z0-9-]+$" doc:"Only entries older than the entry with this ID. For the next page, pass the last ID of the current page."`
-		Limit  int       `query:"limit" minimum:"1" maximum:"1000" default:"100"`
+	activityPage struct {
+		ActivityFilter
+		Before string `query:"before" maxLength:"100" pattern:"^[0-9]{1,18}-[a-z0-9-]+$" doc:"Only entries older than the entry with this ID. For the next page, pass the last ID of the current page."`
+		Limit  int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	}
 	activityList struct {
 		Body struct {
@@ -85,14 +84,65 @@ func (o operations) registerActivity(api huma.API) {
 		OperationID: "list-activity", Method: http.MethodGet, Path: "/admin/v1/activity",
 		Summary: "List actions, denied requests and failures, newest first", Errors: []int{http.StatusUnauthorized},
 	}, o.listActivity)
+	huma.Register(api, huma.Operation{
+		OperationID: "export-activity", Method: http.MethodGet, Path: "/admin/v1/activity.csv",
+		Summary: "Export the activity log as CSV (RFC 4180), newest first", Errors: []int{http.StatusUnauthorized},
+	}, o.exportActivity)
 }
 
-func (o operations) listActivity(ctx context.Context, in *askActivity) (*activityList, error) {
-	list, err := o.cfg.Activity.Activity(ctx, ActivityQuery(*in))
+func (o operations) listActivity(ctx context.Context, in *activityPage) (*activityList, error) {
+	list, err := o.cfg.Activity.Activity(ctx, in.buildQuery(in.Before, in.Limit))
 	if err != nil {
 		return nil, o.refusal("list activity", err)
 	}
 	out := &activityList{}
 	out.Body.Activity = append([]Deed{}, list...) // [] rather than null
 	return out, nil
+}
+
+// ActivityFilter holds the query parameters of the activity list and export.
+type ActivityFilter struct {
+	Kind    string    `query:"kind" enum:"admin,meeting,security,failure"`
+	Actor   string    `query:"actor" maxLength:"500" doc:"Account ID, admin-token, token:NAME, or the ID of a participant without an account."`
+	Room    string    `query:"room" maxLength:"64" doc:"Room ID, as in the meeting link."`
+	Since   time.Time `query:"since" doc:"Only entries at or after this time."`
+	Until   time.Time `query:"until" doc:"Only entries before this time."`
+	Event   string    `query:"event" maxLength:"500"`
+	Outcome string    `query:"outcome" enum:"done,refused,failed"`
+	Source  string    `query:"source" maxLength:"64" doc:"IP address or IPv6 prefix, as in the entries."`
+	Object  string    `query:"object" maxLength:"500"`
+}
+
+func (f ActivityFilter) buildQuery(before string, limit int) ActivityQuery {
+	return ActivityQuery{
+		Kind: f.Kind, Actor: f.Actor, Room: f.Room, Since: f.Since, Until: f.Until, Before: before, Limit: limit,
+		Event: f.Event, Outcome: f.Outcome, Source: f.Source, Object: f.Object,
+	}
+}
+
+const exportPageSize = 1000
+
+func (o operations) exportActivity(ctx context.Context, in *ActivityFilter) (*huma.StreamResponse, error) {
+	page, err := o.cfg.Activity.Activity(ctx, in.buildQuery("", exportPageSize))
+	if err != nil {
+		return nil, o.refusal("export activity", err)
+	}
+	return &huma.StreamResponse{Body: func(out huma.Context) {
+		csvexport.SetHeaders(out.SetHeader, "activity.csv")
+		w := csvexport.NewWriter(out.BodyWriter())
+		w.WriteRow("id", "at", "kind", "event", "outcome", "reason", "actor", "source", "room", "object", "times")
+		for err == nil {
+			for _, e := range page {
+				w.WriteRow(e.ID, e.At, e.Kind, e.Event, e.Outcome, e.Reason, e.Actor, e.Source, e.Room, e.Object, e.Times)
+			}
+			if err = w.Flush(); err == nil {
+				if len(page) < exportPageSize {
+					return
+				}
+				page, err = o.cfg.Activity.Activity(ctx, in.buildQuery(page[len(page)-1].ID, exportPageSize))
+			}
+		}
+		o.log.Warn("activity export failed", "err", err)
+		panic(http.ErrAbortHandler) // a truncated export must not look complete
+	}}, nil
 }

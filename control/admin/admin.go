@@ -23,6 +23,8 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/tracing"
 )
 
@@ -77,6 +79,8 @@ type Config struct {
 	// Keys answers what is about keys, and never has one: by the accounts and roles of the organisation, as Identity does. Nil: there is no
 	// key service here.
 	Keys http.Handler
+	// Sources serves the operations on the installation as a whole. Only the appliance sets it.
+	Sources adminops.Sources
 }
 
 // New returns the handler of the admin interface.
@@ -136,8 +140,8 @@ func New(cfg Config, log *slog.Logger) http.Handler {
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { serveReadiness(w, r, cfg) })
 	mux.Handle("GET /metrics", cfg.Metrics)
 	mux.Handle("/admin/", guard(protected, cfg, log))
-	pass(mux, cfg.Identity, "organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys", "bots", "bot-policy", "integrations", "approvals")
-	pass(mux, cfg.Keys, "keys")
+	pass(mux, cfg.Identity, adminaccess.ListIdentityResources()...)
+	pass(mux, cfg.Keys, adminaccess.KMSResource)
 	return mux
 }
 
@@ -155,8 +159,8 @@ func pass(mux *http.ServeMux, to http.Handler, resources ...string) {
 // newAPI registers the operations and returns their description.
 func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	config := huma.DefaultConfig("Sotto admin API", "1")
-	config.Info.Description = "Manages the meetings and TURN allocations of one node. Every request must carry the node's admin token as `Authorization: Bearer …`; " +
-		"`serve` stores it in the file admin-token in the data directory."
+	config.Info.Description = "Manages a Sotto installation. A request carries an admin token as `Authorization: Bearer …`, or an account's cloud token " +
+		"with a DPoP proof. `x-permission` names the permission that an operation requires; see docs/admin-access.md."
 	// The pages for people that huma would serve load scripts from elsewhere.
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath = "", "", ""
 	config.CreateHooks = nil // adds links to the schemas that are not served
@@ -175,6 +179,8 @@ func newAPI(mux humago.Mux, cfg Config, log *slog.Logger) []byte {
 	registerWebhooks(api, operations{cfg: cfg, log: log})
 	registerLiveStreams(api, operations{cfg: cfg, log: log})
 	registerUpgrade(api, cfg.Upgrader)
+	adminops.Register(api, cfg.Sources, log)
+	adminaccess.Describe(api.OpenAPI())
 	problem.Describe(api.OpenAPI())
 	out, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {

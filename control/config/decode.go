@@ -19,6 +19,7 @@ type decoder struct {
 	// array of tables apart.
 	assigned     map[any]assignment
 	arrayHeaders map[string]bool // as written
+	sandboxed    bool            // the document must not make this process read files
 }
 
 type assignment struct {
@@ -191,6 +192,9 @@ func (d *decoder) decodeKeyValue(table target, node *unstable.Node) {
 		d.decodeValue(t, line, value)
 	case value.Kind != unstable.String:
 		d.refuse(line, t.key+"_file", "want the path of a file, in quotes")
+	case d.sandboxed:
+		from.secretFile = string(value.Data)
+		d.report.Warn(Problem{Line: line, Key: t.key + "_file", What: "the file was not read, so its secret was not checked"})
 	default:
 		from.secretFile = string(value.Data)
 		if err := setFromFile(t, from.secretFile); err != nil {

@@ -14,6 +14,10 @@ type ServerNetwork struct {
 	HTTPListen     string   `toml:"http_listen" doc:"Listen address for plain HTTP, which redirects to HTTPS and answers ACME challenges. Empty means port 80 on the host of listen while ACME is in use, and no listener otherwise. \"off\" disables it."`
 	TrustedProxies []string `toml:"trusted_proxies" doc:"Addresses or networks of reverse proxies, such as \"127.0.0.1\" or \"10.0.0.0/24\". For their requests, logs and rate limits use the client address in X-Forwarded-For. The header is ignored from other sources."`
 	AdminAllow     []string `toml:"admin_allow" doc:"Addresses or networks that may connect to admin_listen, in addition to this host. Empty allows all."`
+
+	AdminURL      string `toml:"admin_url" doc:"Origin at which browsers open the console, such as \"https://admin.example.org:8444\". Passkeys and single sign-on need a host name, and the admin API accepts account tokens only for this origin. Empty accepts any name of admin_listen."`
+	AdminCertFile string `toml:"admin_cert_file" file:"read" doc:"Certificate chain (PEM) for the host name in admin_url. Changed files are picked up within seconds. Empty selects the HTTPS port's certificate if url has the same host name, otherwise a self-signed one. Clients of other names and of addresses always get the admin interface's own self-signed certificate."`
+	AdminKeyFile  string `toml:"admin_key_file" file:"read" doc:"Private key (PEM) of admin_cert_file."`
 }
 
 // HTTPListenOff is the value of server.http_listen that disables plain HTTP.
@@ -130,6 +134,7 @@ func (s ServerNetwork) validateNetwork(wrong func(key, format string, args ...an
 
 func (c Config) validateEdge(wrong func(key, format string, args ...any)) {
 	c.Server.validateNetwork(wrong)
+	c.Server.validateAdminName(wrong)
 	if port := listenPort(c.Server.HTTPListen); port != 0 && port == listenPort(c.Server.Listen) {
 		wrong("server.http_listen", "%q: want a port other than that of server.listen", c.Server.HTTPListen)
 	}

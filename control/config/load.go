@@ -90,6 +90,12 @@ func newReport(file string, document []byte, environ []string) *Report {
 	d := newDecoder(r)
 	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
 	d.decodeEnvironment(environ)
+	r.validateValues()
+	return r
+}
+
+// validateValues normalizes and validates the decoded configuration.
+func (r *Report) validateValues() {
 	r.warnAboutValues()
 	normalize(&r.Config)
 	r.Refuse(maskSecrets(r.Config, r.Config.validate())...)
@@ -100,7 +106,6 @@ func newReport(file string, document []byte, environ []string) *Report {
 			}
 		}
 	}
-	return r
 }
 
 // maskSecrets replaces a secret that a problem quotes by its position in the key's value.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -188,6 +189,11 @@ func elsewhere(roles policy.Roles) string {
 	}{{policy.Meetings, issuer.Moderator}, {policy.SeeKeys, issuer.SeesKeys}, {policy.Keys, issuer.ChangesKeys}, {policy.Discovery, issuer.Compliance}} {
 		if roles.May(one.right) {
 			words = append(words, one.word)
+		}
+	}
+	for _, role := range []policy.Role{policy.Operator, policy.Admin, policy.Security, policy.Compliance} {
+		if slices.Contains(roles, role) {
+			words = append(words, issuer.RolePrefix+string(role))
 		}
 	}
 	return strings.Join(words, " ")

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -105,19 +106,24 @@ func sourceOf(remote string) string {
 	return "localhost"
 }
 
-func (d activityLog) recordAdminRequest(r admin.Request) {
-	if r.Operation == "" {
-		d.recordRefusal("administer", "without the admin token", r.Remote)
+func (d activityLog) recordAdminRequest(r adminaccess.Record) {
+	e := activity.Entry{Kind: activity.Admin, Event: r.Operation, Actor: r.Actor, Source: sourceOf(r.Remote), Room: r.Room, Object: r.Object}
+	if r.Denial != "" {
+		e.Kind, e.Event, e.Outcome, e.Reason = activity.Security, cmp.Or(r.Operation, "administer"), activity.Refused, r.Denial
+		if r.Operation != "" && !r.Read { // an authenticated caller attempted a change
+			d.Add(e)
+		} else {
+			d.Often(e, refusalInterval)
+		}
 		return
 	}
-	e := activity.Entry{Kind: activity.Admin, Event: r.Operation, Source: sourceOf(r.Remote), Room: r.Room, Object: r.Object}
 	if r.Status >= 400 {
 		e.Outcome, e.Reason = activity.Refused, http.StatusText(r.Status)
 	}
 	if r.Status >= 500 {
 		e.Outcome = activity.Failed
 	}
-	if r.Reads {
+	if r.Read {
 		d.Often(e, readInterval)
 	} else {
 		d.Add(e)
@@ -128,6 +134,7 @@ func (d activityLog) recordAdminRequest(r admin.Request) {
 func (d activityLog) Activity(ctx context.Context, q admin.ActivityQuery) ([]admin.Deed, error) {
 	rows, err := d.Rows(ctx, activity.Query{
 		Kind: activity.Kind(q.Kind), Actor: q.Actor, Room: q.Room, Since: q.Since, Until: q.Until, Before: q.Before, Limit: q.Limit,
+		Event: q.Event, Outcome: activity.Outcome(q.Outcome), Source: q.Source, Object: q.Object,
 	})
 	out := make([]admin.Deed, len(rows))
 	for i, r := range rows {

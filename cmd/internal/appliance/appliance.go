@@ -9,11 +9,9 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
 	"net/netip"
 	"net/url"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,16 +20,13 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/httpserver"
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
-	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/tcpmux"
-	"github.com/sotto-edge/sotto/internal/token"
 )
 
 const (
@@ -47,6 +42,8 @@ type Options struct {
 	Config  config.Config
 	DataDir string
 	Version string
+	// ConfigFile is the path from which Config was read; empty: none.
+	ConfigFile string
 	// Reload reads the configuration again after SIGHUP.
 	Reload func() (config.Config, error)
 	// CPUProfile is the file for CPU profiles, which SIGUSR2 starts and stops; empty: none.
@@ -150,6 +147,7 @@ type appliance struct {
 	messaging *messaging      // nil without messaging
 	role      enrollment.Role // for the child services
 	stopping  atomic.Bool
+	reloaded  atomic.Pointer[config.Config] // nil until the first reload
 }
 
 // start opens the components in dependency order. If it fails, stop closes those already open.
@@ -183,16 +181,6 @@ func (a *appliance) start(ctx context.Context) error {
 	}, a.log.With("for", "meetings")); err != nil {
 		return err
 	}
-	// The admin API always has its own self-signed certificate, so that local tools can trust that
-	// file regardless of the certificate of the HTTPS port.
-	adminCert, err := tlscert.New(tlscert.Config{Dir: datadir.Admin(a.dir)}, a.log.With("for", "admin"))
-	if err != nil {
-		return err
-	}
-	adminToken, _, err := token.LoadBearer(datadir.AdminToken(a.dir))
-	if err != nil {
-		return err
-	}
 	if a.port, err = listenHTTPS(&a.opts.Process.Sockets, a.cfg, a.cert, a.ingress.limiter); err != nil {
 		return err
 	}
@@ -222,12 +210,10 @@ func (a *appliance) start(ctx context.Context) error {
 	if err := startApplianceACME(a); err != nil {
 		return err
 	}
-	adminPort, err := a.opts.Process.Sockets.Listen("admin", a.cfg.Server.AdminListen)
-	if err != nil {
-		return fmt.Errorf("server.admin_listen: %w (%s)", err, doctorHint)
-	}
 	faults := newFaultMonitor(a)
-	a.admin = a.ingress.newAdminServer(adminPort, adminCert, a.adminHandler(adminToken, metrics, faults))
+	if err := openAdminListener(a, faults); err != nil {
+		return err
+	}
 	a.meetings.url = a.url() // only known now, because the port may be 0
 	if err := a.startServicesAndBackups(metrics); err != nil {
 		return err
@@ -247,7 +233,6 @@ func (a *appliance) start(ctx context.Context) error {
 	a.group.Go("fault monitor", faults.Run)
 	a.group.Go("database monitor", a.meetings.database.Run)
 	a.group.Go("https certificate", a.cert.Watch)
-	a.group.Go("admin certificate", adminCert.Watch)
 	a.group.Go("reload", run.OnHangup(a.reload))
 	if a.opts.CPUProfile != "" {
 		a.group.Go("profile", obs.CPUProfile(a.opts.CPUProfile, a.log))
@@ -273,48 +258,6 @@ func listenHTTPS(sockets *upgrade.Sockets, cfg config.Config, cert *tlscert.Sour
 		return nil, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
 	return tcpmux.New(limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(cert), TURN: cfg.TURN.Enabled && cfg.TURN.SharedPorts, ICE: cfg.Media.TCP}), nil
-}
-
-func (a *appliance) adminHandler(adminToken token.Bearer, metrics *obs.Metrics, faults *health.Monitor) http.Handler {
-	var identityAPI http.Handler
-	if a.meetings.identity != nil {
-		identityAPI = a.meetings.identity.admin
-	}
-	nodes := &clusterAdmin{a: a}
-	cfg := admin.Config{
-		Authorized: adminToken.Matches,
-		Ready:      a.ready,
-		Faults:     func() ([]string, bool) { return describeFaults(faults) },
-		Services: func() []string {
-			return slices.Concat(describeChildren(a.children), describeContent(a.messaging), a.meetings.describeDatabase())
-		},
-		Metrics:     metrics.Handler(),
-		Conferences: a.meetings,
-		Recordings:  a.meetings,
-		Tokens:      a.meetings,
-		Encryption:  a.meetings,
-		Relay:       a.meetings.relay,
-		Activity:    monitoredActivity{a.meetings.activity, a.meetings.database},
-		Witness:     a.meetings.activity.recordAdminRequest,
-		Cluster:     nodes,
-		Membership:  nodes,
-		Upgrader:    a.upgrader,
-		Identity:    identityAPI,
-		Keys:        kmsAdminProxy(a.cfg.KMS, a.dir),
-	}
-	if a.messaging != nil {
-		cfg.Messaging = a.messaging.policy.admin
-	}
-	cfg.SIP, cfg.Metrics = newSIPAdmin(a.meetings), includeSIPMetrics(cfg.Metrics, a.cfg.SIP, a.dir)
-	if a.meetings.webhooks != nil {
-		cfg.Webhooks = webhookAdmin{a.meetings.webhooks}
-	}
-	cfg.RecordingLibrary, cfg.LiveStreams = a.meetings.library, a.meetings.live
-	if a.routing != nil {
-		cfg.Drains = a.replicas.drains
-		return a.routing.newAdminHandler(cfg)
-	}
-	return admin.New(cfg, a.log)
 }
 
 func (a *appliance) startServicesAndBackups(metrics *obs.Metrics) (err error) {
@@ -420,6 +363,7 @@ func (a *appliance) reload() {
 		return
 	}
 	applyCredentials()
+	a.reloaded.Store(&cfg)
 	a.ingress.retryIssuance()
 	a.log.Info("configuration reloaded")
 	a.meetings.activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})

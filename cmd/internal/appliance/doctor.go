@@ -23,7 +23,12 @@ const probeTimeout = 2 * time.Second
 
 // Examine runs the checks of `sotto doctor`.
 func Examine(cfg config.Config, dir, version string) []doctor.Line {
-	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: examineEngine(cfg), Steering: examineSteering(cfg.Media)}
+	return examineWith(cfg, dir, version, examineEngine(cfg), examineSteering(cfg.Media))
+}
+
+// examineWith runs the checks, given the state of the eBPF programs.
+func examineWith(cfg config.Config, dir, version string, engine *doctor.Engine, steering doctor.Steering) []doctor.Line {
+	examined := doctor.Config{Config: cfg, DataDir: dir, Machine: doctor.Here{}, Engine: engine, Steering: steering}
 	if running, ok := supervisor.ReadInstance(dir); ok {
 		examined.RunningPID = running.PID
 		examined.Services = examineServices(cfg, dir)

@@ -107,7 +107,7 @@ func newMessagingAuthenticator(cfg config.Config, follower *issuer.Follower, rep
 
 // Authenticate implements api.Authenticator.
 func (m messagingAuthenticator) Authenticate(r *http.Request) (token.Claims, error) {
-	return m.visitors.Recognise(r, cmp.Or(m.url, "https://"+r.Host)+r.URL.EscapedPath(), nil, time.Now())
+	return m.visitors.Recognise(r, cmp.Or(getAdminOrigin(r.Context()), m.url, "https://"+r.Host)+r.URL.EscapedPath(), nil, time.Now())
 }
 
 // Nonce implements api.Authenticator.

@@ -37,7 +37,7 @@ func newMessagingPolicy(a *appliance, service *spaces.Config) *messagingPolicy {
 	}
 	p := &messagingPolicy{preserver: &retention.Preserver{Removers: []retention.Remover{index.Forget}}, admin: messagingadmin.New(messagingadmin.Config{
 		Database: service.Database, Organization: a.cfg.Identity.Domain, IsOrganization: isOrganization,
-		Record: a.meetings.activity.recordAdminRequest, Log: a.log,
+		Log: a.log,
 	})}
 	service.Observers = append(service.Observers, p.preserver.Observe)
 	p.groups = &contacts.Groups{Database: service.Database}

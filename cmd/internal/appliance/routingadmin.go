@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/cluster/node"
 	"github.com/sotto-edge/sotto/internal/control/cluster/proxy"
 )
@@ -28,7 +29,7 @@ type clusterMeetings struct {
 }
 
 // newAdminHandler returns the admin API of a cluster node. cfg describes the node alone.
-func (r *routing) newAdminHandler(cfg admin.Config) http.Handler {
+func (r *routing) newAdminHandler(cfg admin.Config, gate *adminaccess.Gate) http.Handler {
 	c := &clusterMeetings{meetings: r.meetings, routing: r}
 	c.conferences = proxy.NewProcedure(r.proxy, "conferences", c.listOwnConferences)
 	c.allocations = proxy.NewProcedure(r.proxy, "allocations", c.listOwnAllocations)
@@ -36,17 +37,18 @@ func (r *routing) newAdminHandler(cfg admin.Config) http.Handler {
 		return r.meetings.relay.EndAllocation(ctx, id) == nil, nil
 	})
 	cfg.Conferences, cfg.Relay = c, c
-	return r.routeAdmin(admin.New(cfg, r.log), cfg.Authorized)
+	local := admin.New(cfg, r.log)
+	r.proxy.Register(serviceAdmin, gate.WrapForwarded(local))
+	return r.routeAdmin(local, cfg.Authorized)
 }
 
 // routeAdmin forwards the authorized calls that need a running meeting to its owner.
 func (r *routing) routeAdmin(local http.Handler, authorized func(token string) bool) http.Handler {
-	r.proxy.Register(serviceAdmin, local)
 	mux := http.NewServeMux()
 	mux.Handle("/", local)
 	for _, pattern := range []string{
 		"/admin/v1/conferences/{room}", "/admin/v1/conferences/{room}/participants", "/admin/v1/conferences/{room}/participants/{participant}",
-		"/admin/v1/conferences/{room}/recording", "PUT /admin/v1/conferences/{room}/encryption",
+		"/admin/v1/conferences/{room}/recording", "/admin/v1/conferences/{room}/quality", "PUT /admin/v1/conferences/{room}/encryption",
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, req *http.Request) {
 			room, ok := r.ids.Parse(req.PathValue("room"))

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/sipapi"
-	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/problem"
 )
 
@@ -28,11 +26,10 @@ const (
 type sipAdmin struct {
 	token    string
 	gateways func() []http.RoundTripper
-	record   func(admin.Request)
 }
 
 func newSIPAdmin(m *meetings) sipAdmin {
-	return sipAdmin{token: m.phones.token, gateways: m.phones.hub.Gateways, record: m.activity.recordAdminRequest}
+	return sipAdmin{token: m.phones.token, gateways: m.phones.hub.Gateways}
 }
 
 // ServeHTTP implements http.Handler.
@@ -41,7 +38,6 @@ func (s sipAdmin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var failure *problem.Problem
 	switch r.Method + " " + resource {
 	case "GET token":
-		s.record(admin.Request{Operation: "get-sip-token", Remote: r.RemoteAddr, Status: http.StatusOK})
 		writeSIPResponse(w, map[string]string{"token": s.token})
 	case "GET gateways", "GET calls", "GET registrations":
 		failure = s.mergeLists(w, r, resource)
@@ -79,7 +75,6 @@ func (s sipAdmin) mergeLists(w http.ResponseWriter, r *http.Request, resource st
 		}
 		merged = append(merged, list...)
 	}
-	s.record(admin.Request{Operation: "list-sip-" + resource, Reads: true, Remote: r.RemoteAddr, Status: http.StatusOK})
 	writeSIPResponse(w, map[string]any{resource: merged})
 	return nil
 }
@@ -163,7 +158,7 @@ func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCa
 			return describeGatewayFailure(err)
 		}
 		if response.StatusCode != http.StatusNotFound || i == len(gateways)-1 {
-			s.relayResponse(w, r, response)
+			relayResponse(w, response)
 			break
 		}
 		_ = response.Body.Close() // nothing is read from it
@@ -171,14 +166,8 @@ func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCa
 	return nil
 }
 
-func (s sipAdmin) relayResponse(w http.ResponseWriter, r *http.Request, response *http.Response) {
+func relayResponse(w http.ResponseWriter, response *http.Response) {
 	defer response.Body.Close()
-	if operation := response.Header.Get(sipapi.OperationHeader); operation != "" {
-		object, _ := url.PathUnescape(response.Header.Get(sipapi.ObjectHeader)) // empty if malformed
-		s.record(admin.Request{
-			Operation: operation, Object: object, Reads: r.Method == http.MethodGet, Remote: r.RemoteAddr, Status: response.StatusCode,
-		})
-	}
 	for _, name := range []string{"Content-Type", "Content-Disposition"} {
 		if value := response.Header.Get(name); value != "" {
 			w.Header().Set(name, value)

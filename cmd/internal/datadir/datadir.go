@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/identity"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/messaging/compliance"
@@ -77,6 +78,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
 			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain,
+			adminaccess.Domain,
 		},
 	}
 }

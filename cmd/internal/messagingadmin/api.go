@@ -1,12 +1,10 @@
 // Package messagingadmin implements the admin API of messaging, under /admin/v1/messaging.
 //
 // Call [New], then add operations with [Register] and settings with [RegisterSettings]. The API
-// authenticates nothing: the appliance has checked the admin token. Each request leaves an activity
-// record.
+// authenticates nothing: package adminaccess authorizes and audits each request.
 package messagingadmin
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,8 +18,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -39,7 +37,6 @@ type Config struct {
 	Organization string
 	// IsOrganization reports whether this installation has an organization with the domain.
 	IsOrganization func(domain string) bool
-	Record         func(admin.Request)
 	Log            *slog.Logger
 }
 
@@ -82,7 +79,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.handler().Se
 
 func (a *API) buildHandler() http.Handler {
 	config := huma.DefaultConfig("Sotto messaging admin API", "1")
-	config.Info.Description = "Manages the messaging settings of organizations, through a node's admin API and with its admin token."
+	config.Info.Description = "Manages the messaging settings of organizations, through a node's admin API."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
 	config.Transformers = []huma.Transformer{explainValidationError, problem.Transformer(schemaHint)}
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
@@ -91,10 +88,10 @@ func (a *API) buildHandler() http.Handler {
 
 	mux := http.NewServeMux()
 	api := humago.New(mux, config)
-	api.UseMiddleware(a.recordRequest)
 	for _, register := range a.operations {
 		register(api)
 	}
+	adminaccess.Describe(api.OpenAPI())
 	problem.Describe(api.OpenAPI())
 	mux.HandleFunc("GET "+Prefix+"/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/openapi+json")
@@ -112,23 +109,6 @@ func explainValidationError(_ huma.Context, _ string, body any) (any, error) {
 		model.Detail = model.Errors[0].Location + ": " + model.Errors[0].Message
 	}
 	return body, nil
-}
-
-type objectKey struct{}
-
-// SetObject sets the object of the activity record of the request that an operation handles. The
-// default is the path parameter account, name or id.
-func SetObject(ctx context.Context, object string) {
-	if target, ok := ctx.Value(objectKey{}).(*string); ok {
-		*target = object
-	}
-}
-
-func (a *API) recordRequest(ctx huma.Context, next func(huma.Context)) {
-	object := cmp.Or(ctx.Param("account"), ctx.Param("name"), ctx.Param("id"))
-	next(huma.WithValue(ctx, objectKey{}, &object))
-	op := ctx.Operation()
-	a.cfg.Record(admin.Request{Operation: op.OperationID, Object: object, Reads: op.Method == http.MethodGet, Remote: ctx.RemoteAddr(), Status: ctx.Status()})
 }
 
 // nameSchema prefixes the package, because several features call their settings Policy.

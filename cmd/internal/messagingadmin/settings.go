@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -55,7 +56,7 @@ func RegisterSettings[T any](a *API, section settings.Section[T]) {
 				return nil, err
 			}
 			encoded, _ := json.Marshal(in.Body) // it was decoded from JSON
-			SetObject(ctx, domain+" "+string(encoded))
+			adminaccess.SetObject(ctx, domain+" "+string(encoded))
 			out := &Body[T]{}
 			return out, a.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
 				if err = section.Write(tx, domain, in.Body); err == nil {

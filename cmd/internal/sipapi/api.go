@@ -1,7 +1,7 @@
 // Package sipapi implements the admin API of a SIP gateway, under /admin/v1/sip.
 //
 // [New] returns the handler. It authenticates nothing: its requests come from the appliance, which
-// has checked the admin token. No response contains a password.
+// has authorized them. No response contains a password.
 package sipapi
 
 import (
@@ -20,6 +20,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/sip/gateway"
 	"github.com/sotto-edge/sotto/internal/sip/store"
 )
@@ -27,7 +28,7 @@ import (
 // Prefix starts the path of every operation.
 const Prefix = "/admin/v1/sip"
 
-// Response headers from which the appliance writes the activity log. The object is path-escaped.
+// Response headers from which an appliance of an earlier version writes the activity log. The object is path-escaped.
 const (
 	OperationHeader = "Sotto-Operation"
 	ObjectHeader    = "Sotto-Object"
@@ -77,7 +78,7 @@ type body[T any] struct{ Body T }
 // New returns the handler of the API.
 func New(cfg Config) http.Handler {
 	config := huma.DefaultConfig("Sotto SIP admin API", "1")
-	config.Info.Description = "Manages the SIP gateways that are connected to a node, through that node's admin API and with its admin token. " +
+	config.Info.Description = "Manages the SIP gateways that are connected to a node, through that node's admin API. " +
 		"If the gateways have separate databases, the query parameter `gateway` names one."
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
 	config.Transformers = []huma.Transformer{omitValues, problem.Transformer(schemaHint)}
@@ -98,6 +99,7 @@ func New(cfg Config) http.Handler {
 	h.registerPolicy()
 	h.registerCalls()
 	h.registerCDRs()
+	adminaccess.Describe(h.api.OpenAPI())
 	problem.Describe(h.api.OpenAPI())
 
 	describe := sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(h.api.OpenAPI(), "", "  ") })

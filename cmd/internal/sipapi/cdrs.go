@@ -3,7 +3,6 @@ package sipapi
 import (
 	"context"
 	"encoding/csv"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/sotto-edge/sotto/internal/csvexport"
 	"github.com/sotto-edge/sotto/internal/sip/store"
 )
 
@@ -79,7 +79,7 @@ func (h handlers) writeCSV(ctx context.Context, out io.Writer, page []store.CDR,
 	for {
 		for _, c := range page {
 			for i, column := range listColumns(c) {
-				row[i] = formatCell(column.value)
+				row[i] = csvexport.FormatCell(column.value)
 			}
 			if err := w.Write(row); err != nil {
 				return err
@@ -142,24 +142,4 @@ func listColumns(c store.CDR) []column {
 		{"rttSeconds", m.RTTSeconds},
 		{"resumptions", c.Resumptions},
 	}
-}
-
-// formatCell puts an apostrophe before text that a spreadsheet would evaluate as a formula. Callers
-// choose their own From and User-Agent. An E.164 number is harmless and stays as it is.
-func formatCell(value any) string {
-	switch v := value.(type) {
-	case time.Time:
-		if v.IsZero() {
-			return ""
-		}
-		return v.UTC().Format("2006-01-02T15:04:05.000Z")
-	case float64:
-		return fmt.Sprintf("%.6f", v)
-	case string:
-		isNumber := strings.Trim(strings.TrimPrefix(v, "+"), "0123456789") == ""
-		if !isNumber && strings.IndexAny(strings.TrimSpace(v), "=+-@＝＋－＠") == 0 {
-			return "'" + v
-		}
-	}
-	return fmt.Sprint(value)
 }

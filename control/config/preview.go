@@ -1,0 +1,50 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// FormatMasked returns a configuration as a TOML file with its secrets masked.
+func FormatMasked(c Config) string {
+	var b strings.Builder
+	for s := range sections(c) {
+		fmt.Fprintf(&b, "[%s]\n", s.name)
+		for e := range s.entries() {
+			fmt.Fprintf(&b, "%s = %s\n", e.tag.Get("toml"), literal(e.value, e.tag, true))
+		}
+		b.WriteByte('\n')
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// Preview validates a document from a remote user as a replacement for the running configuration.
+// It opens no file. A secret that is masked, or that would be read from a file, is validated with its
+// running value. Afterwards all secrets that are set in both configurations have their running
+// values, so that comparing the two cannot confirm a guess.
+func Preview(document []byte, running Config) *Report {
+	r := &Report{Config: Default(), origins: map[string]origin{}}
+	d := newDecoder(r)
+	d.sandboxed = true
+	d.decodeDocument(r.repairSyntax(r.decodeText(document)))
+
+	// Validation normalizes lists in place, so it must not share them with the running configuration.
+	current := &Report{Config: Default(), origins: map[string]origin{}}
+	newDecoder(current).decodeDocument(Document(running))
+	runningEntries := slices.Collect(entries(&current.Config))
+	newEntries := slices.Collect(entries(&r.Config))
+	for i, e := range newEntries {
+		old := runningEntries[i]
+		if r.origins[e.key].secretFile != "" || literal(e.value, e.tag, false) == literal(old.value, old.tag, true) {
+			e.value.Set(old.value)
+		}
+	}
+	r.validateValues()
+	for i, e := range newEntries {
+		if old := runningEntries[i]; literal(e.value, e.tag, true) == literal(old.value, old.tag, true) {
+			e.value.Set(old.value)
+		}
+	}
+	return r
+}

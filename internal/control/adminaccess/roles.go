@@ -1,0 +1,170 @@
+// Package adminaccess authorizes and audits the requests to the admin listener.
+//
+// Wrap the listener's handler with [Gate.Wrap]. [ListRoutes] is the access decision for every route.
+//
+// Guarantees:
+//   - A route that is not listed is refused to everyone but the holder of the unnamed admin token.
+//   - Every change and every refusal is reported with its actor.
+//   - A named token is stored only as a hash, and cannot create other tokens.
+//   - The unnamed token needs neither the database nor the identity service.
+package adminaccess
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Permission allows a group of operations.
+type Permission string
+
+// The permissions. docs/admin-access.md describes them.
+const (
+	StatusRead         Permission = "status:read"
+	ConfigRead         Permission = "config:read"
+	MeetingsRead       Permission = "meetings:read"
+	MeetingsWrite      Permission = "meetings:write"
+	MeetingsCreate     Permission = "meetings:create"
+	RecordingsRead     Permission = "recordings:read"
+	RecordingsWrite    Permission = "recordings:write"
+	RecordingsDownload Permission = "recordings:download"
+	TURNRead           Permission = "turn:read"
+	TURNWrite          Permission = "turn:write"
+	SIPRead            Permission = "sip:read"
+	SIPWrite           Permission = "sip:write"
+	CDRsRead           Permission = "cdrs:read"
+	MessagingRead      Permission = "messaging:read"
+	MessagingWrite     Permission = "messaging:write"
+	NodesWrite         Permission = "nodes:write"
+	ClusterWrite       Permission = "cluster:write"
+	BackupsWrite       Permission = "backups:write"
+	AuditRead          Permission = "audit:read"
+	ReportsRead        Permission = "reports:read"
+	TokensRead         Permission = "tokens:read"
+	TokensCreate       Permission = "tokens:create"
+	TokensRevoke       Permission = "tokens:revoke"
+)
+
+// Operator is the role that has every permission.
+const Operator = "operator"
+
+// Role is a named set of permissions.
+type Role struct {
+	Name        string       `json:"name"`
+	Permissions []Permission `json:"permissions" nullable:"false"`
+}
+
+// ListRoles returns all roles. Accounts can hold the first four.
+func ListRoles() []Role {
+	viewer := []Permission{StatusRead, MeetingsRead, TURNRead, SIPRead, ReportsRead}
+	integration := []Permission{MeetingsRead, MeetingsWrite, MeetingsCreate, RecordingsRead, RecordingsWrite, RecordingsDownload}
+	admin := mergePermissions(viewer, integration, []Permission{
+		ConfigRead, TURNWrite, SIPWrite, CDRsRead, MessagingRead, MessagingWrite, NodesWrite, BackupsWrite, TokensRead, TokensCreate, TokensRevoke,
+	})
+	return []Role{
+		// A cluster join token yields the installation's secrets, and so every other permission.
+		{Operator, mergePermissions(admin, []Permission{ClusterWrite, AuditRead})},
+		{"admin", admin},
+		{"security", mergePermissions(viewer, []Permission{ConfigRead, TURNWrite, CDRsRead, MessagingRead, AuditRead, TokensRead, TokensRevoke})},
+		{"compliance", mergePermissions([]Permission{RecordingsRead, RecordingsDownload, CDRsRead, MessagingRead, AuditRead, ReportsRead})},
+		{"viewer", mergePermissions(viewer)},
+		{"integration", mergePermissions(integration)},
+	}
+}
+
+func mergePermissions(lists ...[]Permission) []Permission {
+	merged := append([]Permission{}, slices.Concat(lists...)...)
+	slices.Sort(merged)
+	return slices.Compact(merged)
+}
+
+// collectPermissions returns the union of the roles' permissions. Unknown roles have none.
+func collectPermissions(roles []string) []Permission {
+	var lists [][]Permission
+	for _, role := range ListRoles() {
+		if slices.Contains(roles, role.Name) {
+			lists = append(lists, role.Permissions)
+		}
+	}
+	return mergePermissions(lists...)
+}
+
+// The kinds of principals.
+const (
+	KindAdminToken = "adminToken"
+	KindNamedToken = "namedToken"
+	KindAccount    = "account"
+)
+
+// Principal is an authenticated caller.
+type Principal struct {
+	Actor       string       `json:"actor" doc:"Name in the activity log: admin-token, token:NAME or an account ID."`
+	Kind        string       `json:"kind" enum:"adminToken,namedToken,account"`
+	Name        string       `json:"name"`
+	Roles       []string     `json:"roles" nullable:"false"`
+	Permissions []Permission `json:"permissions" nullable:"false"`
+	ExpiresAt   time.Time    `json:"expiresAt,omitzero" required:"false" doc:"Expiry of the presented token."`
+}
+
+// NewAccountPrincipal returns the principal of a signed-in account.
+func NewAccountPrincipal(id, name string, roles []string, expires time.Time) Principal {
+	return Principal{Actor: id, Kind: KindAccount, Name: name, Roles: append([]string{}, roles...), Permissions: collectPermissions(roles), ExpiresAt: expires.UTC()}
+}
+
+func newAdminTokenPrincipal() Principal {
+	roles := []string{Operator}
+	return Principal{Actor: "admin-token", Kind: KindAdminToken, Name: "admin-token", Roles: roles, Permissions: collectPermissions(roles)}
+}
+
+// newTokenPrincipal withholds TokensCreate, so that a token cannot outlive its expiry or revocation.
+func newTokenPrincipal(t Token) Principal {
+	permissions := slices.DeleteFunc(collectPermissions(t.Roles), func(p Permission) bool { return p == TokensCreate })
+	return Principal{Actor: "token:" + t.Name, Kind: KindNamedToken, Name: t.Name, Roles: t.Roles, Permissions: permissions, ExpiresAt: t.ExpiresAt}
+}
+
+// HasPermission reports whether the principal has a permission.
+func (p Principal) HasPermission(wanted Permission) bool {
+	return slices.Contains(p.Permissions, wanted)
+}
+
+// checkGrant refuses unknown roles, and roles with a permission that the principal lacks.
+func (p Principal) checkGrant(roles []string) error {
+	for _, role := range roles {
+		permissions := collectPermissions([]string{role})
+		if len(permissions) == 0 {
+			return fmt.Errorf("%w: unknown role %q", ErrInvalid, role)
+		}
+		for _, permission := range permissions {
+			if !p.HasPermission(permission) {
+				return fmt.Errorf("%w: the role %s includes %s", ErrEscalation, role, permission)
+			}
+		}
+	}
+	return nil
+}
+
+// request is the gate's state of one authorized request.
+type request struct {
+	principal Principal
+	object    string
+}
+
+type requestKey struct{}
+
+// GetPrincipal returns the caller of an authorized request. A node without a Gate accepts only the
+// unnamed admin token.
+func GetPrincipal(ctx context.Context) Principal {
+	if r, ok := ctx.Value(requestKey{}).(*request); ok {
+		return r.principal
+	}
+	return newAdminTokenPrincipal()
+}
+
+// SetObject replaces the object in the request's audit record, which by default consists of its
+// path parameters.
+func SetObject(ctx context.Context, object string) {
+	if r, ok := ctx.Value(requestKey{}).(*request); ok {
+		r.object = object
+	}
+}

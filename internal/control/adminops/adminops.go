@@ -1,0 +1,119 @@
+// Package adminops implements the admin API's operations on the installation as a whole: access,
+// health, configuration, backups, reports and meeting quality.
+//
+// [Register] adds them to the admin API. They authorize nothing; package adminaccess does.
+package adminops
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// Sources supplies the operations' data. An operation whose source is nil responds with 404. A source
+// may return a *problem.Problem, which reaches the client.
+type Sources struct {
+	Installation func() Installation
+	Tokens       *adminaccess.Tokens
+	Diagnostics  Diagnostics
+	Backups      Backups
+	Usage        UsageReader
+	Quality      func(ctx context.Context, room string) (Quality, error)
+}
+
+type (
+	noInput     struct{}
+	body[T any] struct{ Body T }
+)
+
+// handlers implements the operations.
+type handlers struct {
+	Sources
+	api huma.API
+	log *slog.Logger
+}
+
+// Register adds the operations to an API.
+func Register(api huma.API, sources Sources, log *slog.Logger) {
+	h := handlers{sources, api, log}
+	h.registerAccess()
+	h.registerDiagnostics()
+	h.registerBackups()
+	h.registerUsage()
+	register(h, h.Quality != nil, describe("get-quality", http.MethodGet, "/conferences/{room}/quality", "Get the current media quality of each participant"),
+		func(ctx context.Context, in *struct {
+			Room string `path:"room" maxLength:"64"`
+		},
+		) (*body[Quality], error) {
+			quality, err := h.Quality(ctx, in.Room)
+			return &body[Quality]{quality}, err
+		})
+}
+
+func describe(id, method, path, summary string) huma.Operation {
+	return huma.Operation{OperationID: id, Method: method, Path: adminaccess.Prefix + path, Summary: summary}
+}
+
+// register adds an operation, and converts its errors to problem details.
+func register[In, Out any](h handlers, available bool, op huma.Operation, handle func(context.Context, *In) (*Out, error)) {
+	huma.Register(h.api, op, func(ctx context.Context, in *In) (*Out, error) {
+		if !available {
+			return nil, problem.New(http.StatusNotFound, "this node does not offer "+op.OperationID, "ask a node that hosts meetings")
+		}
+		out, err := handle(ctx, in)
+		if err != nil {
+			return nil, h.describeError(op.OperationID, err)
+		}
+		return out, nil
+	})
+}
+
+func (h handlers) describeError(operation string, err error) *problem.Problem {
+	if described, ok := errors.AsType[*problem.Problem](err); ok {
+		return described
+	}
+	switch {
+	case errors.Is(err, adminaccess.ErrInvalid):
+		return problem.New(http.StatusUnprocessableEntity, err.Error(), "GET /admin/v1/roles lists the roles")
+	case errors.Is(err, adminaccess.ErrEscalation):
+		return problem.New(http.StatusForbidden, err.Error(), "")
+	case errors.Is(err, adminaccess.ErrConflict):
+		return problem.New(http.StatusConflict, err.Error(), "")
+	case errors.Is(err, adminaccess.ErrNoToken):
+		return problem.New(http.StatusNotFound, err.Error(), "")
+	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrUnknown), errors.Is(err, context.Canceled):
+		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "the database is unavailable", "repeat the request")
+	}
+	h.log.Error("admin request failed", "operation", operation, "err", err)
+	return problem.New(http.StatusInternalServerError, operation+" failed", "the node's log has the reason")
+}
+
+// copyList returns a copy of a list that is encoded as [] rather than null when it is empty.
+func copyList[T any](list []T) []T { return append([]T{}, list...) }
+
+// Quality is one sample of a meeting's media quality. The node measures every two seconds.
+type Quality struct {
+	At           time.Time            `json:"at"`
+	Participants []ParticipantQuality `json:"participants" nullable:"false"`
+}
+
+// ParticipantQuality describes the last measurement interval of one participant.
+type ParticipantQuality struct {
+	ID               string  `json:"id"`
+	Name             string  `json:"name"`
+	Score            float64 `json:"score" doc:"Lowest score of the tracks sent or received, from 1 (bad) to 5; 0 if none has been measured."`
+	RoundTripSeconds float64 `json:"roundTripSeconds"`
+	JitterSeconds    float64 `json:"jitterSeconds" doc:"Highest interarrival jitter of the tracks sent or received."`
+	UplinkLoss       float64 `json:"uplinkLoss" doc:"Highest fraction of packets lost on a track from the participant, after retransmission, from 0 to 1."`
+	DownlinkLoss     float64 `json:"downlinkLoss" doc:"The same for the tracks to the participant."`
+	UplinkBitrate    int64   `json:"uplinkBitrate" doc:"Bits per second received from the participant."`
+	DownlinkBitrate  int64   `json:"downlinkBitrate" doc:"Bits per second sent to the participant."`
+}

@@ -1,0 +1,73 @@
+package adminops
+
+import (
+	"context"
+	"net/http"
+	"time"
+)
+
+// Backups reports and triggers the scheduled backups.
+type Backups interface {
+	ListStatus() []BackupStatus
+	ListFiles(ctx context.Context, service, destination string) ([]BackupFile, error)
+	RequestBackup(ctx context.Context) (BackupRequest, error)
+}
+
+// BackupStatus is the state of one service's backups in one destination.
+type BackupStatus struct {
+	Service       string    `json:"service" doc:"core, kms, identity or sip."`
+	Destination   string    `json:"destination" doc:"An element of backup.to."`
+	LastBackupAt  time.Time `json:"lastBackupAt,omitzero" required:"false"`
+	LastAttemptAt time.Time `json:"lastAttemptAt,omitzero" required:"false"`
+	File          string    `json:"file,omitempty"`
+	Bytes         int64     `json:"bytes"`
+	Failures      int       `json:"failures" doc:"Failed attempts since the last backup."`
+	Error         string    `json:"error,omitempty"`
+	VerifiedAt    time.Time `json:"verifiedAt,omitzero" required:"false" doc:"Time of the last successful test restore."`
+	VerifyError   string    `json:"verifyError,omitempty"`
+}
+
+// BackupStatusList is the response of list-backups.
+type BackupStatusList struct {
+	Backups []BackupStatus `json:"backups" nullable:"false" doc:"Empty if backup.to is not set."`
+}
+
+// BackupFile is one backup in a destination.
+type BackupFile struct {
+	Name      string    `json:"name"`
+	CreatedAt time.Time `json:"createdAt"`
+	Full      bool      `json:"full" doc:"False for an incremental backup."`
+}
+
+// BackupFileList is the response of list-backup-files.
+type BackupFileList struct {
+	Files []BackupFile `json:"files" nullable:"false"`
+}
+
+// BackupRequest is the response of request-backup.
+type BackupRequest struct {
+	RequestedAt time.Time `json:"requestedAt" doc:"A service has finished when its lastAttemptAt is no earlier than this."`
+}
+
+func (h handlers) registerBackups() {
+	available := h.Backups != nil
+	register(h, available, describe("list-backups", http.MethodGet, "/backups", "Get the backup status of each service and destination"),
+		func(context.Context, *noInput) (*body[BackupStatusList], error) {
+			return &body[BackupStatusList]{BackupStatusList{copyList(h.Backups.ListStatus())}}, nil
+		})
+	register(h, available, describe("list-backup-files", http.MethodGet, "/backups/files", "List a service's backups in a destination, newest first"),
+		func(ctx context.Context, in *struct {
+			Service     string `query:"service" enum:"core,kms,identity,sip" default:"core"`
+			Destination string `query:"destination" maxLength:"4096" doc:"An element of backup.to; by default the first."`
+		},
+		) (*body[BackupFileList], error) {
+			files, err := h.Backups.ListFiles(ctx, in.Service, in.Destination)
+			return &body[BackupFileList]{BackupFileList{copyList(files)}}, err
+		})
+	request := describe("request-backup", http.MethodPost, "/backups", "Start a backup of every service to every destination")
+	request.DefaultStatus = http.StatusAccepted
+	register(h, available, request, func(ctx context.Context, _ *noInput) (*body[BackupRequest], error) {
+		accepted, err := h.Backups.RequestBackup(ctx)
+		return &body[BackupRequest]{accepted}, err
+	})
+}
