@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/control/health"
 	"github.com/sotto-edge/sotto/internal/token"
+	"github.com/sotto-edge/sotto/web"
 )
 
 // openAdminListener sets a.admin.
@@ -94,6 +95,10 @@ func newAdminHandler(a *appliance, faults *health.Monitor) (http.Handler, error)
 	}
 	for _, pattern := range adminaccess.ListSharedPatterns() {
 		mux.Handle(pattern, a.meetings.handler)
+	}
+	console := web.ConsoleHandler()
+	for _, pattern := range []string{"GET /{$}", "GET /console", "GET /console/"} {
+		mux.Handle(pattern, console)
 	}
 	return withAdminOrigin(a.cfg.Server.AdminURL, gate.Wrap(mux)), nil
 }

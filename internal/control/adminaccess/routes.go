@@ -32,7 +32,7 @@ func (r Route) isRead() bool {
 
 // ListPublicPatterns returns the routes that need no credentials.
 func ListPublicPatterns() []string {
-	return []string{"GET /livez", "GET /readyz", "GET /metrics", "GET /{$}", "GET /console/"}
+	return []string{"GET /livez", "GET /readyz", "GET /metrics", "GET /{$}", "GET /console", "GET /console/"}
 }
 
 // ListSharedPatterns returns the routes of the public listener that the admin listener serves too,
