@@ -43,6 +43,9 @@ func (s *Service) routes() http.Handler {
 	bots{s}.register(api)
 	integrations{s}.register(api)
 	keySessions{s}.register(api)
+	factorSignIn{s}.register(api)
+	ownFactors{s}.register(api)
+	factorAdministration{s}.register(api)
 	problem.Describe(api.OpenAPI())
 	description, err := json.MarshalIndent(api.OpenAPI(), "", "  ")
 	if err != nil {
@@ -139,13 +142,14 @@ func (s *Service) registerPeople(api huma.API) {
 		func(ctx context.Context, in *afterNumber) (*text, error) {
 			return document(s.revocations(ctx, in.After, time.Duration(in.Wait)*time.Second))
 		})
-	huma.Register(api, operation("sign-up", http.MethodPost, "/v1/accounts", "Create an account and sign in", needs{level: proven, secret: true}, 201, 400, 409, 410),
+	huma.Register(api, operation("sign-up", http.MethodPost, "/v1/accounts", "Create an account and sign in", needs{level: proven, secret: true}, 201, 400, 403, 409, 410),
 		func(ctx context.Context, in *body[wire.SignUp]) (*body[*wire.Session], error) {
 			return give(s.signUp(ctx, who(ctx).key, in.Body))
 		})
-	huma.Register(api, operation("sign-in", http.MethodPost, "/v1/session", "Sign in", needs{level: proven, secret: true}, 200, 400, 401),
+	huma.Register(api, operation("sign-in", http.MethodPost, "/v1/session", "Sign in to an account without a second factor", needs{level: proven, secret: true}, 200, 400, 401, 403),
 		func(ctx context.Context, in *body[wire.SignIn]) (*body[*wire.Session], error) {
-			return give(s.signIn(ctx, who(ctx).key, in.Body))
+			step, err := s.signIn(ctx, who(ctx).key, in.Body, false)
+			return give(step.Session, err)
 		})
 	huma.Register(api, operation("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", needs{level: proven, secret: true}, 200, 401),
 		func(ctx context.Context, in *body[wire.Refresh]) (*body[*wire.Session], error) {

@@ -144,6 +144,14 @@ func (s signInFlows) finish(tx *store.Tx, proof authentication) (wire.SignInStep
 	case a.state != active:
 		return wire.SignInStep{}, refuse(e, CauseDisabled, signInFailed())
 	}
+	if !proof.multiFactor {
+		if step, err := factorSignIn(s).beginStep(tx, proof); err != nil || step != nil {
+			return wire.SignInStep{SecondFactor: step}, err
+		}
+	}
 	session, err := s.service.enrol(tx, a, proof.thumbprint, proof.deviceName, e)
+	if err == nil && proof.multiFactor {
+		err = assurance{multiFactor: true, confirmed: store.Micros(s.service.cfg.Now())}.write(tx, session.Device.ID)
+	}
 	return wire.SignInStep{Session: session}, err
 }

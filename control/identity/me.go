@@ -35,10 +35,9 @@ func (s *Service) rename(ctx context.Context, c *caller, to string) (wire.Person
 	return out, s.answer(ctx, err)
 }
 
-// changePassword is for who knows the one that he has. His other devices are signed out.
-func (s *Service) changePassword(ctx context.Context, c *caller, has, wants string) error {
-	e := c.entry("password.change", c.account.organisation, c.account.id)
-	proved, err := s.methods[passwordMethod].prove(ctx, c.account.id, has, true)
+// confirmPassword verifies the password of a signed-in user, and limits the attempts.
+func confirmPassword(ctx context.Context, s *Service, c *caller, typed string, e entry) error {
+	proved, err := s.methods[passwordMethod].prove(ctx, c.account.id, typed, true)
 	if errors.Is(err, password.ErrBusy) {
 		return busy()
 	} else if err != nil {
@@ -52,6 +51,15 @@ func (s *Service) changePassword(ctx context.Context, c *caller, has, wants stri
 		return s.answer(ctx, refuse(e, CauseLocked, wrong))
 	case !proved:
 		return s.answer(ctx, refuse(e, CausePassword, wrong))
+	}
+	return nil
+}
+
+// changePassword is for who knows the one that he has. His other devices are signed out.
+func (s *Service) changePassword(ctx context.Context, c *caller, has, wants string) error {
+	e := c.entry("password.change", c.account.organisation, c.account.id)
+	if err := confirmPassword(ctx, s, c, has, e); err != nil {
+		return err
 	}
 	hash, err := s.choose(ctx, s.passwords.familiar, wants, c.account.email, c.account.name)
 	if err != nil {

@@ -31,15 +31,16 @@ func busy() *problem.Problem {
 	return problem.Coded(http.StatusServiceUnavailable, "busy", "the identity service is temporarily unavailable", "try again in a moment")
 }
 
-// signIn opens a session for a device. For every address it asks the same questions and hashes one password.
-func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn) (*wire.Session, error) {
+// signIn verifies a password. For every address it runs the same queries and computes one hash. An
+// account that needs a second factor is refused unless the client can continue (multiStep).
+func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn, multiStep bool) (out wire.SignInStep, err error) {
 	email, domain, err := address(in.Email)
 	if err != nil {
-		return nil, bad(err)
+		return out, bad(err)
 	}
 	name, err := deviceName(in.DeviceName)
 	if err != nil {
-		return nil, bad(err)
+		return out, bad(err)
 	}
 	var a accountRow
 	e := entry{Event: "session.open"}
@@ -64,36 +65,29 @@ func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn
 		return nil
 	})
 	if err != nil {
-		return nil, s.answer(ctx, err)
+		return out, s.answer(ctx, err)
 	}
 	proved, err := s.methods[passwordMethod].prove(ctx, a.id, in.Password, known)
 	if errors.Is(err, password.ErrBusy) {
-		return nil, busy()
+		return out, busy()
 	} else if err != nil {
-		return nil, s.answer(ctx, err)
+		return out, s.answer(ctx, err)
 	}
 	switch allowed, err := s.lockouts.record(ctx, who, proved); {
 	case err != nil:
-		return nil, s.answer(ctx, err)
+		return out, s.answer(ctx, err)
 	case !allowed:
-		return nil, s.answer(ctx, refuse(e, CauseLocked, signInFailed()))
+		return out, s.answer(ctx, refuse(e, CauseLocked, signInFailed()))
 	case a.id == "":
-		return nil, s.answer(ctx, refuse(e, CauseUnknown, signInFailed()))
+		return out, s.answer(ctx, refuse(e, CauseUnknown, signInFailed()))
 	case !proved:
-		return nil, s.answer(ctx, refuse(e, CausePassword, signInFailed()))
+		return out, s.answer(ctx, refuse(e, CausePassword, signInFailed()))
 	}
-	var out *wire.Session
-	err = s.update(ctx, func(tx *store.Tx) error {
-		a, err := accountOf(tx, a.id)
-		switch {
-		case errors.Is(err, store.ErrNone):
-			return refuse(e, CauseUnknown, signInFailed())
-		case err != nil:
-			return err
-		case a.state != active:
-			return refuse(e, CauseDisabled, signInFailed())
+	err = s.update(ctx, func(tx *store.Tx) (err error) {
+		out, err = signInFlows{s}.finish(tx, authentication{account: a.id, thumbprint: key.Thumbprint(), deviceName: name})
+		if err == nil && out.Session == nil && !multiStep {
+			return refuse(e, causeSingleFactor, errSecondFactorRequired("the account needs a second factor"))
 		}
-		out, err = s.enrol(tx, a, key.Thumbprint(), name, e)
 		return err
 	})
 	return out, s.answer(ctx, err)
@@ -269,6 +263,9 @@ func (s *Service) owner(tx *store.Tx, device string, e *entry) (d deviceRow, a a
 	o, err := organisationOf(tx, a.organisation)
 	if err == nil {
 		p, err = policyOf(o.policy)
+	}
+	if err == nil {
+		err = enforceFactorPolicy(tx, a, d, *e)
 	}
 	return d, a, p, err
 }

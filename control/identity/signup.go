@@ -168,9 +168,13 @@ func (s *Service) signUp(ctx context.Context, key token.ProofKey, in wire.SignUp
 		if err := s.record(tx, e); err != nil {
 			return err
 		}
-		out, err = s.enrol(tx, a, key.Thumbprint(), device, entry{Organisation: a.organisation, Event: "session.open", Actor: a.id})
+		step, err := signInFlows{s}.finish(tx, authentication{account: a.id, thumbprint: key.Thumbprint(), deviceName: device})
+		out = step.Session
 		return err
 	})
+	if err == nil && out == nil {
+		return nil, errSecondFactorRequired("the account was created, and must enroll a second factor at its first sign-in")
+	}
 	return out, s.answer(ctx, err)
 }
 
