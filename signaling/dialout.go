@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -63,6 +64,9 @@ func (c *roomCalls) add(call *outgoingCall) *wire.Error {
 func (c *roomCalls) dial(ctx context.Context, host *Session, q *wire.Dial) (wire.Reply, *wire.Error) {
 	r, s := host.room, host.svc
 	if refusal := host.authorizeModeration(ctx); refusal != nil {
+		return nil, refusal
+	}
+	if refusal := authorizeFeature(ctx, host, feature.Telephone); refusal != nil {
 		return nil, refusal
 	}
 	switch {

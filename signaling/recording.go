@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -11,6 +12,9 @@ import (
 func (sess *Session) record(ctx context.Context) (wire.Reply, *wire.Error) {
 	if err := callOutside(ctx, func() error { return sess.svc.cfg.Policy.Record(ctx, sess.currentPrincipal()) }); err != nil {
 		return nil, sess.svc.public(err, "check the permission to record")
+	}
+	if refusal := authorizeFeature(ctx, sess, feature.Recording); refusal != nil {
+		return nil, refusal
 	}
 	if err := sess.svc.record(ctx, sess.room, string(sess.participant)); err != nil {
 		return nil, sess.svc.public(err, "record the meeting")

@@ -42,22 +42,31 @@ type (
 	}
 )
 
-// callGroup sends a request for a path below a group.
-func (c *ctlCommand) callGroup(env environment, g groupArg, method, subpath string, out any, show func(io.Writer)) error {
+// resolveGroupID returns the ID of the group that the argument names.
+func (g groupArg) resolveGroupID(c *ctlCommand, env environment) (string, error) {
 	service, err := c.identityClient(env)
 	if err != nil {
-		return err
+		return "", err
 	}
 	var all wire.Groups
 	if err := service.Get("/v1/groups"+g.query(), &all); err != nil {
-		return err
+		return "", err
 	}
 	for _, group := range all.Groups {
 		if group.ID == g.Group || strings.EqualFold(group.Name, g.Group) {
-			return c.callIdentity(env, method, "/groups/"+url.PathEscape(group.ID)+subpath, nil, out, show)
+			return url.PathEscape(group.ID), nil
 		}
 	}
-	return fmt.Errorf("ctl: no group has the ID or name %q", g.Group)
+	return "", fmt.Errorf("ctl: no group has the ID or name %q", g.Group)
+}
+
+// callGroup sends a request for a path below a group.
+func (c *ctlCommand) callGroup(env environment, g groupArg, method, subpath string, out any, show func(io.Writer)) error {
+	id, err := g.resolveGroupID(c, env)
+	if err != nil {
+		return err
+	}
+	return c.callIdentity(env, method, "/groups/"+id+subpath, nil, out, show)
 }
 
 // Run lists the groups.

@@ -28,7 +28,7 @@ type identityCommands struct {
 	Users struct {
 		List    usersList    `cmd:"" default:"withargs" help:"List accounts."`
 		Invite  usersInvite  `cmd:"" help:"Issue an invitation code for creating an account."`
-		Roles   usersRoles   `cmd:"" help:"Set a user's roles: member, moderator, admin, compliance, security, operator."`
+		Roles   usersRoles   `cmd:"" help:"Set a user's roles: member, moderator, admin, compliance, security, operator, support."`
 		Disable usersDisable `cmd:"" help:"Disable an account and sign out all its devices immediately."`
 		Enable  usersEnable  `cmd:"" help:"Enable a disabled account."`
 		Remove  usersRemove  `cmd:"" help:"Delete an account."`
@@ -40,8 +40,11 @@ type identityCommands struct {
 	Devices      struct {
 		List   devicesList   `cmd:"" default:"withargs" help:"List a user's signed-in devices."`
 		Remove devicesRemove `cmd:"" help:"Sign out one of a user's devices, or all of them."`
+		Wipe   devicesWipe   `cmd:"" help:"Sign out one of a user's devices, or all of them, and have it erase its local data."`
+		Wipes  devicesWipes  `cmd:"" help:"List remote wipes and whether the devices have confirmed them."`
 	} `cmd:"" help:"Manage signed-in devices."`
-	Policy struct {
+	Features featureCommands `cmd:"" help:"Turn features on or off for an organisation, a group or a user."`
+	Policy   struct {
 		Get policyGet `cmd:"" default:"withargs" help:"Show an organisation's policy."`
 		Set policySet `cmd:"" help:"Change an organisation's policy. Settings without a flag are kept."`
 	} `cmd:"" help:"Manage organisation policies."`
@@ -74,6 +77,7 @@ type (
 		Inactive *int           `name:"inactive-days" help:"Days of inactivity after which an account is disabled; 0 means never."`
 
 		MinimumEncryption string `help:"Weakest encryption policy of the rooms that members create or host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
+		SupportAccess     string `help:"Metadata that the support role can look up: off, account, or devices (also devices and times of activity)." enum:",off,account,devices" default:""`
 	}
 	signingKeysList   struct{}
 	signingKeysChange struct {
@@ -83,6 +87,11 @@ type (
 		organisationFlag
 		After int64 `help:"Show only records after this record number."`
 		Limit int   `help:"Maximum number of records." default:"100"`
+
+		Before int64  `help:"Show only records before this record number."`
+		Newest bool   `help:"Show the newest records first."`
+		Event  string `help:"Show only events with this prefix, such as support."`
+		Search string `help:"Show only records that contain this text."`
 	}
 )
 
@@ -169,6 +178,7 @@ func showPolicy(p *policy.Policy) func(io.Writer) {
 	return func(w io.Writer) {
 		fmt.Fprintf(w, "sign-up\t%s\nguests\t%t\nmeetings\t%s\nsession\t%s\nidle\t%s\ninactive\t%d days\n", p.SignUp, p.Guests, p.Meetings, p.Session(), p.Idle(), p.InactiveDays)
 		fmt.Fprintf(w, "minimum encryption\t%s\n", cmp.Or(p.MinimumEncryption, "off"))
+		fmt.Fprintf(w, "support access\t%s\n", cmp.Or(p.SupportAccess, policy.SupportOff))
 	}
 }
 
@@ -188,6 +198,7 @@ func (v policySet) Run(c *ctlCommand, env environment) error {
 	}
 	p.SignUp, p.Meetings = cmp.Or(v.SignUp, p.SignUp), cmp.Or(v.Meetings, p.Meetings)
 	p.MinimumEncryption = cmp.Or(v.MinimumEncryption, p.MinimumEncryption)
+	p.SupportAccess = cmp.Or(v.SupportAccess, p.SupportAccess)
 	if v.Guests != nil {
 		p.Guests = *v.Guests
 	}
@@ -232,11 +243,18 @@ func (v signingKeysChange) Run(c *ctlCommand, env environment) error {
 // Run shows the audit log.
 func (v auditList) Run(c *ctlCommand, env environment) error {
 	var out wire.Records
-	path := "/audit" + v.query("after", fmt.Sprint(v.After), "limit", fmt.Sprint(v.Limit))
+	order, continuation := "oldest", "--after"
+	if v.Newest {
+		order, continuation = "newest", "--before"
+	}
+	path := "/audit" + v.query("after", fmt.Sprint(v.After), "before", fmt.Sprint(v.Before), "limit", fmt.Sprint(v.Limit), "order", order, "event", v.Event, "search", v.Search)
 	return c.callIdentity(env, http.MethodGet, path, nil, &out, func(w io.Writer) {
 		fmt.Fprintln(w, "NUMBER\tTIME\tEVENT\tOUTCOME\tREASON\tACTOR\tDEVICE\tOBJECT")
 		for _, r := range out.Rows {
 			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%q\n", r.Number, r.At.Local().Format(time.DateTime), r.Event, r.Outcome, r.Reason, r.Actor, r.Device, r.Object)
+		}
+		if out.Next != 0 && len(out.Rows) < v.Limit {
+			fmt.Fprintf(w, "(the search is incomplete; continue with %s %d)\n", continuation, out.Next)
 		}
 	})
 }

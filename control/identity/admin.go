@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
@@ -84,25 +83,6 @@ func (s *Service) mayShutOut(c *caller, a accountRow, e entry) error {
 		return nil
 	}
 	return s.above(c, a, e)
-}
-
-// users returns accounts of an organisation in order of their addresses.
-func (s *Service) users(ctx context.Context, c *caller, organisation, after, search string, limit int) ([]wire.User, error) {
-	organisation, err := s.scope(c, organisation)
-	if err != nil {
-		return nil, err
-	}
-	like := "%" + strings.NewReplacer(`\`, `\\`, `%`, `\%`, `_`, `\_`).Replace(strings.ToLower(search)) + "%"
-	out := []wire.User{}
-	err = s.cfg.Store.View(ctx, func(tx *store.Tx) error {
-		all, err := store.All(tx, someAccounts, []any{organisation, after, like, like, limit}, scanAccount)
-		out = make([]wire.User, len(all))
-		for i, a := range all {
-			out[i] = a.user()
-		}
-		return err
-	})
-	return out, s.answer(ctx, err)
 }
 
 func (s *Service) user(ctx context.Context, c *caller, account string) (out wire.User, err error) {
@@ -219,6 +199,9 @@ func (s *Service) removeUser(ctx context.Context, c *caller, account string) err
 			return problem.New(http.StatusConflict, "you cannot delete your own account", "ask another administrator")
 		}
 		if err := s.signOutAll(tx, a.id, ""); err != nil {
+			return err
+		}
+		if err := requestWipes(tx, s, a, "", c.actor()); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(spendKind, a.email, resetCode); err != nil { // the address may have another account one day
@@ -374,25 +357,6 @@ func (s *Service) uninvite(ctx context.Context, c *caller, invitation string) er
 		}
 		return s.record(tx, c.entry("invitation.delete", r.organisation, r.email))
 	}))
-}
-
-// audit returns what was done and refused in an organisation, the oldest first.
-func (s *Service) audit(ctx context.Context, c *caller, organisation string, after int64, limit int) ([]wire.Record, error) {
-	organisation, err := s.scope(c, organisation)
-	if err != nil {
-		return nil, err
-	}
-	out := []wire.Record{}
-	err = s.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
-		out, err = store.All(tx, auditAfter, []any{organisation, after, limit}, func(r store.Row) (a wire.Record, err error) {
-			var at int64
-			err = r.Scan(&a.Number, &at, &a.Event, &a.Outcome, &a.Reason, &a.Actor, &a.Device, &a.Object)
-			a.At = store.Time(at)
-			return a, err
-		})
-		return err
-	})
-	return out, s.answer(ctx, err)
 }
 
 func marshal(v any) (string, error) {

@@ -40,6 +40,10 @@ func (s *Service) routes() http.Handler {
 	s.registerAdministration(api)
 	directory{s}.register(api)
 	groups{s}.register(api)
+	lists{s}.register(api)
+	featureSwitches{s}.register(api)
+	wipes{s}.register(api)
+	supportDesk{s}.register(api)
 	bots{s}.register(api)
 	integrations{s}.register(api)
 	keySessions{s}.register(api)
@@ -152,8 +156,8 @@ func (s *Service) registerPeople(api huma.API) {
 			return give(step.Session, err)
 		})
 	huma.Register(api, operation("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", needs{level: proven, secret: true}, 200, 401),
-		func(ctx context.Context, in *body[wire.Refresh]) (*body[*wire.Session], error) {
-			return give(s.refresh(ctx, who(ctx).key, in.Body.RefreshToken))
+		func(ctx context.Context, in *refreshIn) (*body[*wire.Session], error) {
+			return give(s.refresh(ctx, who(ctx).key, in.Body.RefreshToken, time.Duration(in.IdleSeconds)*time.Second))
 		})
 	huma.Register(api, operation("sign-out", http.MethodDelete, "/v1/session", "Sign this device out", needs{level: signedIn}, 204),
 		func(ctx context.Context, _ *nothing) (*nothing, error) {
@@ -198,17 +202,6 @@ func (s *Service) registerPeople(api huma.API) {
 type (
 	ofOrganisation struct {
 		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
-	}
-	paged struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
-		After        string `query:"after" maxLength:"254" doc:"Email address of the last account on the previous page."`
-		Search       string `query:"search" maxLength:"100" doc:"Substring of a name or email address."`
-		Limit        int    `query:"limit" minimum:"1" maximum:"500" default:"100"`
-	}
-	rows struct {
-		Organisation string `query:"organisation" maxLength:"253" doc:"Domain of the organisation. For operators; other users see their own organisation."`
-		After        int64  `query:"after" minimum:"0" doc:"Number of the last record on the previous page."`
-		Limit        int    `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	}
 	domainIn struct {
 		Domain string `path:"domain" maxLength:"253"`
@@ -282,11 +275,6 @@ func (s *Service) registerAdministration(api huma.API) {
 		func(ctx context.Context, in *policyIn) (*body[policy.Policy], error) {
 			return give(in.Body, s.setPolicy(ctx, who(ctx), in.Domain, in.Body))
 		})
-	huma.Register(api, operation("list-users", http.MethodGet, "/v1/users", "List accounts, ordered by email address", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
-		func(ctx context.Context, in *paged) (*body[wire.Users], error) {
-			list, err := s.users(ctx, who(ctx), in.Organisation, in.After, in.Search, in.Limit)
-			return give(wire.Users{Users: list}, err)
-		})
 	huma.Register(api, operation("get-user", http.MethodGet, "/v1/users/{user}", "Get an account", needs{level: administers, right: policy.SeeAccounts}, 200, 404),
 		func(ctx context.Context, in *userIn) (*body[wire.User], error) {
 			return give(s.user(ctx, who(ctx), in.User))
@@ -337,10 +325,5 @@ func (s *Service) registerAdministration(api huma.API) {
 	huma.Register(api, operation("change-signing-key", http.MethodPost, "/v1/signing-keys", "Rotate the token signing key", needs{level: administers, right: policy.Organisations}, 201, 409),
 		func(ctx context.Context, in *makeSigningKey) (*body[wire.SigningKey], error) {
 			return give(s.changeSigner(ctx, who(ctx), in.Body.AtOnce, in.Key))
-		})
-	huma.Register(api, operation("audit", http.MethodGet, "/v1/audit", "List audit records, oldest first", needs{level: administers, right: policy.Audit}, 200, 404),
-		func(ctx context.Context, in *rows) (*body[wire.Records], error) {
-			list, err := s.audit(ctx, who(ctx), in.Organisation, in.After, in.Limit)
-			return give(wire.Records{Rows: list}, err)
 		})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -231,6 +232,9 @@ func (b bots) create(ctx context.Context, in wire.NewBot, key string) (wire.Bot,
 		}
 		if isBot(owner.id) {
 			return out, e, problem.New(http.StatusForbidden, "a bot cannot own a bot", "")
+		}
+		if err := requireFeature(tx, owner, feature.Bots, c.entry("bot.create", owner.organisation, name)); err != nil {
+			return out, e, err
 		}
 		if owned, err := store.All(tx, listOwnedBots, []any{owner.id, "", maxOwned}, scanBot); err != nil {
 			return out, e, err

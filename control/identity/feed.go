@@ -34,12 +34,16 @@ func (s *Service) about(ctx context.Context) (string, error) {
 		if err != nil {
 			return err
 		}
+		restricted, err := readRestrictedFeatures(tx)
+		if err != nil {
+			return err
+		}
 		for _, o := range all {
 			p, err := policyOf(o.policy)
 			if err != nil {
 				return err
 			}
-			out.Policies[o.domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption}
+			out.Policies[o.domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption, RestrictedFeatures: restricted[o.domain]}
 		}
 		return nil
 	})

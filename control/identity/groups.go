@@ -29,9 +29,7 @@ var (
 	addGroup   = Domain.Query(`INSERT INTO id_group (id, organisation, name) VALUES (?, ?, ?)`)
 	dropGroup  = Domain.Query(`DELETE FROM id_group WHERE id = ?`)
 
-	listGroupsOf     = Domain.Query(`SELECT group_id FROM id_group_member WHERE account = ? ORDER BY group_id`)
-	listGroupMembers = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account
-		WHERE id IN (SELECT account FROM id_group_member WHERE group_id = ?) AND email > ? ORDER BY email LIMIT ?`)
+	listGroupsOf    = Domain.Query(`SELECT group_id FROM id_group_member WHERE account = ? ORDER BY group_id`)
 	addGroupMember  = Domain.Query(`INSERT INTO id_group_member (group_id, account) VALUES (?, ?)`)
 	dropGroupMember = Domain.Query(`DELETE FROM id_group_member WHERE group_id = ? AND account = ?`)
 )
@@ -49,11 +47,6 @@ type (
 	groupIn struct {
 		Group string `path:"group" pattern:"^[a-z0-9_]{1,64}$"`
 	}
-	groupPage struct {
-		Group string `path:"group" pattern:"^[a-z0-9_]{1,64}$"`
-		After string `query:"after" maxLength:"254" doc:"Email address of the last account on the previous page."`
-		Limit int    `query:"limit" minimum:"1" maximum:"500" default:"100"`
-	}
 	groupMember struct {
 		Group string `path:"group" pattern:"^[a-z0-9_]{1,64}$"`
 		User  string `path:"user" maxLength:"64"`
@@ -65,22 +58,14 @@ type (
 )
 
 func (g groups) register(api huma.API) {
-	read, write := needs{level: administers, right: policy.SeeAccounts}, needs{level: administers, right: policy.Accounts}
+	write := needs{level: administers, right: policy.Accounts}
 	const member = "/v1/groups/{group}/members/{user}"
-	huma.Register(api, operation("list-groups", http.MethodGet, "/v1/groups", "List groups", read, 200, 404),
-		func(ctx context.Context, in *ofOrganisation) (*body[wire.Groups], error) {
-			return give(g.list(ctx, in.Organisation))
-		})
 	huma.Register(api, operation("create-group", http.MethodPost, "/v1/groups", "Create a group", write, 201, 400, 404, 409),
 		func(ctx context.Context, in *makeGroup) (*body[wire.Group], error) {
 			return give(g.create(ctx, in.Organisation, in.Body.Name))
 		})
 	huma.Register(api, operation("delete-group", http.MethodDelete, "/v1/groups/{group}", "Delete a group", write, 204, 404),
 		func(ctx context.Context, in *groupIn) (*nothing, error) { return nil, g.delete(ctx, in.Group) })
-	huma.Register(api, operation("list-group-members", http.MethodGet, "/v1/groups/{group}/members", "List the members of a group, ordered by email address", read, 200, 404),
-		func(ctx context.Context, in *groupPage) (*body[wire.Users], error) {
-			return give(g.listMembers(ctx, in))
-		})
 	huma.Register(api, operation("add-group-member", http.MethodPut, member, "Add an account to a group", write, 204, 404, 409),
 		func(ctx context.Context, in *groupMember) (*nothing, error) { return nil, g.setMember(ctx, in, true) })
 	huma.Register(api, operation("remove-group-member", http.MethodDelete, member, "Remove an account from a group", write, 204, 404),
@@ -123,18 +108,6 @@ func (g groups) change(ctx context.Context, f func(*store.Tx, *caller) (entry, e
 	}))
 }
 
-func (g groups) list(ctx context.Context, organisation string) (out wire.Groups, err error) {
-	if organisation, err = g.service.scope(who(ctx), organisation); err != nil {
-		return out, err
-	}
-	err = g.service.cfg.Store.View(ctx, func(tx *store.Tx) error {
-		found, err := readGroups(tx, organisation)
-		out.Groups = append([]wire.Group{}, found...)
-		return err
-	})
-	return out, g.service.answer(ctx, err)
-}
-
 func (g groups) create(ctx context.Context, organisation, name string) (out wire.Group, err error) {
 	if organisation, err = g.service.scope(who(ctx), organisation); err != nil {
 		return out, err
@@ -168,21 +141,6 @@ func (g groups) delete(ctx context.Context, group string) error {
 		}
 		return c.entry("group.delete", organisation, group), err
 	})
-}
-
-func (g groups) listMembers(ctx context.Context, in *groupPage) (out wire.Users, err error) {
-	err = g.service.cfg.Store.View(ctx, func(tx *store.Tx) error {
-		if _, err := g.findOrganisation(tx, who(ctx), in.Group); err != nil {
-			return err
-		}
-		accounts, err := store.All(tx, listGroupMembers, []any{in.Group, in.After, in.Limit}, scanAccount)
-		out.Users = make([]wire.User, len(accounts))
-		for i, a := range accounts {
-			out.Users[i] = a.user()
-		}
-		return err
-	})
-	return out, g.service.answer(ctx, err)
 }
 
 func (g groups) setMember(ctx context.Context, in *groupMember, member bool) error {

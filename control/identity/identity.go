@@ -274,6 +274,9 @@ func (s *Service) Tidy(ctx context.Context) error {
 		if _, err := tx.Exec(deleteExpiredFlows, store.Micros(now)); err != nil {
 			return err
 		}
+		if _, err := tx.Exec(dropWipes, store.Micros(now.Add(-wipeRetention))); err != nil {
+			return err
+		}
 		before := store.Micros(now.Add(-remembered))
 		_, err := tx.Exec(dropDevices, before, before)
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -37,6 +38,7 @@ type keySessions struct{ service *Service }
 type accessIn struct {
 	User       string `query:"user" required:"true" pattern:"^[a-z0-9_]{1,64}$"`
 	Thumbprint string `query:"thumbprint" pattern:"^[A-Za-z0-9_-]{0,43}$" doc:"Of an approval of that user."`
+	Feature    string `query:"feature" pattern:"^[a-z]{0,32}$" doc:"The state is suspended if this feature is turned off for the user."`
 }
 
 func (k keySessions) register(api huma.API) {
@@ -52,14 +54,14 @@ func (k keySessions) register(api huma.API) {
 	huma.Register(api, operation("get-access", http.MethodGet, "/v1/access", "Find out whether an account or an approval is in force", needs{}, 200),
 		func(ctx context.Context, in *accessIn) (*body[wire.Access], error) {
 			return give(readObject(ctx, k.service, func(tx *store.Tx) (out wire.Access, err error) {
-				out.State, err = readAccess(tx, in.User, in.Thumbprint)
+				out.State, err = readAccess(tx, in.User, in.Thumbprint, in.Feature)
 				return out, err
 			}))
 		})
 }
 
 // readAccess returns the state of an account or, with a thumbprint, of one of its approvals.
-func readAccess(tx *store.Tx, account, thumbprint string) (string, error) {
+func readAccess(tx *store.Tx, account, thumbprint string, features ...string) (string, error) {
 	a, err := accountOf(tx, account)
 	allowed := a.state == active
 	if err == nil && isBot(account) {
@@ -71,6 +73,14 @@ func readAccess(tx *store.Tx, account, thumbprint string) (string, error) {
 		var approval approvalRow
 		approval, err = one(tx, findApproval, scanApproval, account, thumbprint)
 		allowed = allowed && approval.allowed
+	}
+	if isBot(account) || thumbprint != "" {
+		features = append(features, feature.Bots)
+	}
+	if err == nil && allowed {
+		var disabled []string
+		disabled, err = readDisabledFeatures(tx, a)
+		allowed = !slices.ContainsFunc(features, func(name string) bool { return slices.Contains(disabled, name) })
 	}
 	switch {
 	case errors.Is(err, store.ErrNone):

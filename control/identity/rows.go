@@ -30,7 +30,6 @@ var (
 
 	getAccount    = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account WHERE id = ?`)
 	accountByMail = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account WHERE email = ?`)
-	someAccounts  = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account WHERE organisation = ? AND email > ? AND (email LIKE ? ESCAPE '\' OR lower(name) LIKE ? ESCAPE '\') ORDER BY email LIMIT ?`)
 	addAccount    = Domain.Query(`INSERT INTO id_account (` + accountColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`)
 	setAccount    = Domain.Query(`UPDATE id_account SET name = ?, roles = ?, state = ? WHERE id = ?`)
 	unusedSince   = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account WHERE organisation = ? AND state = 'active' AND seen < ? AND roles NOT LIKE '% compliance %' AND roles NOT LIKE '% security %' AND roles NOT LIKE '% operator %' ORDER BY seen LIMIT 100`)
@@ -63,8 +62,7 @@ var (
 	noticesAfter = Domain.Query(`SELECT number, account, device, until FROM id_notice WHERE number > ? ORDER BY number LIMIT 500`)
 	dropNotices  = Domain.Query(`DELETE FROM id_notice WHERE until <= ?`)
 
-	addAudit   = Domain.Query(`INSERT INTO id_audit (number, organisation, at, event, outcome, reason, actor, device, object) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`)
-	auditAfter = Domain.Query(`SELECT number, at, event, outcome, reason, actor, device, object FROM id_audit WHERE organisation = ? AND number > ? ORDER BY number LIMIT ?`)
+	addAudit = Domain.Query(`INSERT INTO id_audit (number, organisation, at, event, outcome, reason, actor, device, object) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`)
 
 	allSigners = Domain.Query(`SELECT number, salt, signs, ended FROM id_signer ORDER BY number`)
 	addSigner  = Domain.Query(`INSERT INTO id_signer (number, salt, signs, ended) VALUES (?, ?, ?, ?)`)

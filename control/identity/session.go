@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/attestation"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -140,8 +141,18 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if err != nil {
 		return nil, err
 	}
+	if isBot(a.id) || d.isIntegration() {
+		if err := requireFeature(tx, a, feature.Bots, entry{Organisation: a.organisation, Event: "session.open", Actor: a.id, Device: d.id}); err != nil {
+			return nil, err
+		}
+	}
+	disabledFeatures, err := readDisabledFeatures(tx, a)
+	if err != nil {
+		return nil, err
+	}
+	life := limitTokenLife(p, d, now)
 	claims := token.Claims{
-		Audience: token.KMS, ID: id.New("t_"), Expires: now.Add(TokenLife), Subject: a.id, Domain: a.organisation, Device: d.id, Proof: d.proof,
+		Audience: token.KMS, ID: id.New("t_"), Expires: now.Add(life), Subject: a.id, Domain: a.organisation, Device: d.id, Proof: d.proof,
 	}
 	forKMS, err := keys.now.Sign(claims)
 	if err != nil {
@@ -152,6 +163,7 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if d.isIntegration() {
 		claims.Role = ""
 	}
+	claims.DisabledFeatures = strings.Join(disabledFeatures, " ")
 	if claims.Groups, err = readInheritedGroups(tx, a.id); err != nil {
 		return nil, err
 	}
@@ -169,8 +181,8 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 		attested = ""
 	}
 	return &wire.Session{
-		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.refreshToken(d.id, d.generation), ExpiresIn: int(TokenLife / time.Second),
-		Domain: a.organisation, User: a.person(), Device: wire.Named{ID: d.id, Name: d.name}, IdleSeconds: p.IdleSeconds,
+		Attestation: attested, KMSToken: forKMS, CloudToken: forCloud, RefreshToken: s.refreshToken(d.id, d.generation), ExpiresIn: int(life / time.Second),
+		Domain: a.organisation, User: a.person(), Device: wire.Named{ID: d.id, Name: d.name}, IdleSeconds: p.IdleSeconds, DisabledFeatures: disabledFeatures,
 	}, nil
 }
 
@@ -197,7 +209,7 @@ func elsewhere(roles policy.Roles) string {
 const again = time.Minute
 
 // refresh gives a device fresh tokens for its refresh token, which is spent by it. One that was spent before says that there is a copy.
-func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string) (*wire.Session, error) {
+func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string, reportedIdle time.Duration) (*wire.Session, error) {
 	e := entry{Event: "session.refresh"}
 	device, generation, ok := s.parseRefresh(text)
 	if !ok {
@@ -217,11 +229,15 @@ func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string) 
 			return refuse(e, CauseKey, strange())
 		case !now.Before(store.Time(d.ends)):
 			return refuse(e, CauseEnded, strange())
-		case p.Idle() > 0 && now.Sub(store.Time(d.seen)) > max(p.Idle(), TokenLife):
-			return refuse(e, CauseIdle, strange())
+		case hasIdledOut(p, d, now, reportedIdle):
+			if err := s.signOut(tx, d); err != nil {
+				return err
+			}
+			e.Reason, told = CauseIdle, strange()
+			return s.record(tx, e)
 		case generation == d.generation:
-			d.generation++
-			if _, err := tx.Exec(rotateDevice, d.generation, store.Micros(now), store.Micros(now), d.id); err != nil {
+			d.generation, d.seen = d.generation+1, findLastActivity(d, now, reportedIdle)
+			if _, err := tx.Exec(rotateDevice, d.generation, store.Micros(now), d.seen, d.id); err != nil {
 				return err
 			}
 		case generation == d.generation-1 && now.Sub(store.Time(d.rotated)) <= again: // the same answer again

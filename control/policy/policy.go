@@ -23,6 +23,7 @@ const (
 	Compliance Role = "compliance" // sees what was done
 	Security   Role = "security"   // sees what was done, shuts people out, says who is an officer
 	Operator   Role = "operator"   // looks after the service and its organisations
+	Support    Role = "support"    // looks up account metadata, as far as Policy.SupportAccess allows
 )
 
 // Right is something that not everybody may.
@@ -30,22 +31,24 @@ type Right string
 
 // The rights.
 const (
-	Nothing       Right = "" // everybody may
-	Organisations Right = "organisations"
-	Accounts      Right = "accounts"  // invite, change, remove, reset
-	SeeAccounts   Right = "accounts?" // look at them
-	ShutOut       Right = "shut out"  // disable accounts, sign devices out
-	Settings      Right = "settings"
-	Audit         Right = "audit"
-	Meetings      Right = "meetings"  // open them where not everybody may
-	SeeKeys       Right = "keys?"     // look at what is known of keys, never at one
-	Keys          Right = "keys"      // have new ones made
-	Discovery     Right = "discovery" // place legal holds and run eDiscovery
+	Nothing        Right = "" // everybody may
+	Organisations  Right = "organisations"
+	Accounts       Right = "accounts"  // invite, change, remove, reset
+	SeeAccounts    Right = "accounts?" // look at them
+	ShutOut        Right = "shut out"  // disable accounts, sign devices out
+	Settings       Right = "settings"
+	Audit          Right = "audit"
+	Meetings       Right = "meetings"         // open them where not everybody may
+	SeeKeys        Right = "keys?"            // look at what is known of keys, never at one
+	Keys           Right = "keys"             // have new ones made
+	Discovery      Right = "discovery"        // place legal holds and run eDiscovery
+	LookUpAccounts Right = "look up accounts" // one at a time, under Policy.SupportAccess
 )
 
 var rights = map[Role][]Right{
 	Member:     {},
 	Moderator:  {Meetings},
+	Support:    {LookUpAccounts},
 	Admin:      {Accounts, SeeAccounts, ShutOut, Settings, Meetings, SeeKeys},
 	Compliance: {Audit, SeeKeys, Discovery},
 	Security:   {SeeAccounts, ShutOut, Audit, SeeKeys, Keys},
@@ -56,6 +59,7 @@ var rights = map[Role][]Right{
 var givers = map[Role][]Role{
 	Member:     {Admin, Operator},
 	Moderator:  {Admin, Operator},
+	Support:    {Admin, Operator},
 	Admin:      {Admin, Operator},
 	Compliance: {Security, Operator},
 	Security:   {Security, Operator},
@@ -120,6 +124,13 @@ const (
 	Moderators = "moderators" // Meetings: who has the right
 )
 
+// Values of Policy.SupportAccess.
+const (
+	SupportOff     = "off"
+	SupportAccount = "account" // name, address, state, roles, groups and features
+	SupportDevices = "devices" // also devices and times of activity
+)
+
 // Policy is what an organisation allows.
 type Policy struct {
 	SignUp         string `json:"signUp" enum:"invitation,open" doc:"Sign-up mode: by invitation, or open to any address in one of the organisation's mail domains. Ownership of the address is not verified, so use open only where it cannot be faked or does not matter."`
@@ -130,6 +141,7 @@ type Policy struct {
 	InactiveDays   int    `json:"inactiveDays,omitempty" minimum:"0" maximum:"3650" doc:"Days of inactivity after which an account is disabled; 0 means never."`
 
 	MinimumEncryption string `json:"minimumEncryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"Weakest end-to-end encryption policy of the rooms that members create or host; omitted means off. A room that has become required or zero-trust stays so."`
+	SupportAccess     string `json:"supportAccess,omitempty" enum:"off,account,devices" doc:"Metadata that the support role can look up: none, that of the account, or also its devices and times of activity. Omitted means off."`
 }
 
 // Default returns the policy of a new organisation.
@@ -153,6 +165,8 @@ func (p Policy) Check() error {
 		return errors.New("inactiveDays: want 0 to 3650")
 	case !slices.Contains([]string{"", "off", "preferred", "required", "zero-trust"}, p.MinimumEncryption):
 		return errors.New("minimumEncryption: want off, preferred, required or zero-trust")
+	case !slices.Contains([]string{"", SupportOff, SupportAccount, SupportDevices}, p.SupportAccess):
+		return errors.New("supportAccess: want off, account or devices")
 	}
 	return nil
 }

@@ -56,6 +56,9 @@ type Policy struct {
 
 	// MinimumEncryption is the weakest encryption policy of its members' rooms; empty: any.
 	MinimumEncryption string `json:"minimumEncryption,omitempty"`
+	// RestrictedFeatures lists, separated by spaces, the features that are off for the organisation or
+	// for any of its groups or users.
+	RestrictedFeatures string `json:"restrictedFeatures,omitempty"`
 }
 
 // Values of Policy.Meetings.

@@ -77,7 +77,9 @@ type Claims struct {
 	Device  string // the one that it was given to, which may be signed out before the token ends; may be empty
 	Proof   string // thumbprint of the ProofKey that its bearer must prove to hold; empty: none
 	Groups  string // IDs of the user's groups, separated by spaces; in cloud tokens only
-	Scope   string // OAuth scopes, separated by spaces; in the tokens of applications only
+
+	DisabledFeatures string // names of package feature, separated by spaces; in cloud tokens only
+	Scope            string // OAuth scopes, separated by spaces; in the tokens of applications only
 }
 
 // InGroup reports whether the user was in a group when the token was issued.
@@ -98,6 +100,7 @@ type payload struct {
 	Confirm  *confirm `json:"cnf,omitempty"`
 	Metadata string   `json:"met,omitempty"`
 	Groups   string   `json:"grp,omitempty"`
+	Disabled string   `json:"off,omitempty"`
 	Scope    string   `json:"scope,omitempty"`
 }
 
@@ -121,7 +124,8 @@ func (s *Signer) Sign(c Claims) (string, error) {
 	}
 	p := payload{
 		Audience: c.Audience, Room: c.Room, Role: c.Role, Name: c.Name, ID: c.ID, Expires: c.Expires.Unix(),
-		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups, Scope: c.Scope,
+		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups,
+		Disabled: c.DisabledFeatures, Scope: c.Scope,
 	}
 	if c.Proof != "" {
 		p.Confirm = &confirm{c.Proof}
@@ -187,7 +191,8 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 	}
 	c := Claims{
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),
-		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups, Scope: p.Scope,
+		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups,
+		DisabledFeatures: p.Disabled, Scope: p.Scope,
 	}
 	if p.Confirm != nil {
 		c.Proof = p.Confirm.Thumbprint

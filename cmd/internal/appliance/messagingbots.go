@@ -23,6 +23,7 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
 	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
@@ -77,7 +78,7 @@ func (l *identityLink) fetchAccess(ctx context.Context, owner webhooks.Owner) (w
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	user, _, _ := strings.Cut(owner.Account, "@")
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://identity/v1/access?"+url.Values{"user": {user}, "thumbprint": {owner.Approval}}.Encode(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://identity/v1/access?"+url.Values{"user": {user}, "thumbprint": {owner.Approval}, "feature": {feature.Messaging}}.Encode(), nil)
 	if err != nil {
 		return 0, err
 	}

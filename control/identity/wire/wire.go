@@ -45,6 +45,8 @@ type Session struct {
 	Device       Named  `json:"device"`
 	IdleSeconds  int64  `json:"idleSeconds" doc:"Idle timeout in seconds, after which the client signs out. 0 disables it."`
 	Attestation  string `json:"attestation" doc:"Signed statement that the device key belongs to the account, for other participants of encrypted meetings. It grants no access."`
+
+	DisabledFeatures []string `json:"disabledFeatures,omitempty" doc:"Features that are turned off for the account."`
 }
 
 // Person is a user as he sees himself.
@@ -196,6 +198,7 @@ type (
 	}
 	Records struct {
 		Rows []Record `json:"rows" nullable:"false"`
+		Next int64    `json:"next,omitempty" doc:"Value of after, or with order=newest of before, for the next page. A filtered page can be short or empty and still have one."`
 	}
 )
 

@@ -20,6 +20,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/messaging/hub"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
@@ -219,7 +220,11 @@ func (s *Server) authenticate(r *http.Request) (Caller, error) {
 		s.cfg.Log.Debug("messaging authentication failed", "cause", err)
 		return Caller{}, wire.Errorf(wire.CodeUnauthorized, "not signed in, or the session has expired")
 	}
-	return Caller{account, claims}, nil
+	caller := Caller{account, claims}
+	if isCompliancePath(r.URL.Path) {
+		return caller, nil
+	}
+	return caller, caller.RequireFeature(feature.Messaging)
 }
 
 // WriteError answers a request with an error.

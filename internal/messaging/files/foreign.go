@@ -3,6 +3,7 @@ package files
 import (
 	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -11,6 +12,9 @@ import (
 // CheckForeignTransfer applies the policy of the caller's organization to a request for a file in a
 // space of another installation.
 func (s *Service) CheckForeignTransfer(caller api.Caller, r *http.Request) error {
+	if err := caller.RequireFeature(feature.Files); err != nil {
+		return err
+	}
 	policy, domain := Uploads, wire.DomainOf(caller.Account)
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		policy = Downloads

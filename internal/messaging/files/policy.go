@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/messaging/api"
 	"github.com/sotto-edge/sotto/internal/messaging/settings"
 	"github.com/sotto-edge/sotto/internal/messaging/spaces"
@@ -89,6 +90,9 @@ func NewRequester(caller api.Caller, r *http.Request) Requester {
 // checkAccess refuses a requester that is not a member of the space, or that the policy of its own
 // organization or of the space's excludes.
 func (s *Service) checkAccess(tx *store.Tx, who Requester, id string, policy settings.Section[Rule]) error {
+	if err := who.RequireFeature(feature.Files); err != nil {
+		return err
+	}
 	space, err := spaces.ReadSpace(tx, who.Account, id)
 	if err != nil {
 		return err

@@ -21,10 +21,11 @@ const (
 
 	CodeInsufficientScope = "insufficient_scope"
 
-	CodeFilePolicy    = "file_policy"
-	CodeQuotaExceeded = "quota_exceeded"
-	CodeNoFileStorage = "no_file_storage"
-	CodeUploadMissing = "upload_missing"
+	CodeFeatureDisabled = "feature_disabled"
+	CodeFilePolicy      = "file_policy"
+	CodeQuotaExceeded   = "quota_exceeded"
+	CodeNoFileStorage   = "no_file_storage"
+	CodeUploadMissing   = "upload_missing"
 )
 
 var statusOfCode = map[string]int{
@@ -35,7 +36,7 @@ var statusOfCode = map[string]int{
 	CodeInternal: http.StatusInternalServerError, CodeInsufficientScope: http.StatusForbidden,
 
 	CodeFilePolicy: http.StatusForbidden, CodeQuotaExceeded: http.StatusForbidden, CodeNoFileStorage: http.StatusForbidden,
-	CodeUploadMissing: http.StatusConflict,
+	CodeUploadMissing: http.StatusConflict, CodeFeatureDisabled: http.StatusForbidden,
 }
 
 // Problem is an error response (RFC 9457).

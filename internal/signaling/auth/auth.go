@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/dpop"
+	"github.com/sotto-edge/sotto/internal/feature"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling"
@@ -66,6 +67,9 @@ func (a *Accounts) Open(ctx context.Context, c signaling.Caller, authorised bool
 	v, _ := callerFrom(ctx)
 	if v.account == nil {
 		return a.OpenHouse.Open(ctx, c, authorised)
+	}
+	if feature.IsListed(v.account.DisabledFeatures, feature.Meetings) {
+		return errFeatureDisabled(feature.Meetings)
 	}
 	if p, ok := a.issuer.Policy(v.account.Domain); !ok || p.Meetings != issuer.Everybody && !issuer.May(v.account.Role, issuer.Moderator) {
 		return &wire.Error{Code: wire.Forbidden, Message: "only moderators may create meetings in your organisation", Hint: "ask an administrator for the moderator role"}

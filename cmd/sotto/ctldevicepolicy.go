@@ -1,0 +1,132 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/internal/feature"
+)
+
+type featureCommands struct {
+	Get featuresGet `cmd:"" default:"withargs" help:"Show the feature switches and their effect."`
+	Set featuresSet `cmd:"" help:"Change feature switches. Those that are not named are kept."`
+}
+
+type (
+	featureSubject struct {
+		organisationFlag
+		Group string `help:"Group ID or name (default: the whole organisation)." xor:"subject"`
+		User  string `help:"Account ID or email address (default: the whole organisation)." xor:"subject"`
+	}
+	featuresGet struct{ featureSubject }
+	featuresSet struct {
+		featureSubject
+		Switches []string `arg:"" name:"switch" help:"FEATURE=on, off or inherit. The features are meetings, recording, telephone, messaging, files and bots."`
+	}
+
+	devicesWipe struct {
+		userArg
+		Device string `arg:"" optional:"" help:"Device ID (default: all devices, including those that are signed out)."`
+	}
+	devicesWipes struct {
+		organisationFlag
+		User    string `arg:"" optional:"" help:"Account ID or email address, also of a deleted account."`
+		Pending bool   `help:"Show only wipes that the device has not confirmed."`
+	}
+)
+
+// call sends a request for the switches of the subject.
+func (f featureSubject) call(c *ctlCommand, env environment, method string, body any) error {
+	path, err := f.resolvePath(c, env)
+	if err != nil {
+		return err
+	}
+	var out wire.Features
+	return c.callIdentity(env, method, path, body, &out, func(w io.Writer) {
+		words := map[bool]string{true: "on", false: "off"}
+		fmt.Fprintln(w, "FEATURE\tSWITCH\tEFFECTIVE")
+		for _, name := range feature.Names() {
+			state := "inherit"
+			if enabled, ok := out.Switches[name]; ok {
+				state = words[enabled]
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\n", name, state, words[out.Effective[name]])
+		}
+	})
+}
+
+func (f featureSubject) resolvePath(c *ctlCommand, env environment) (string, error) {
+	switch {
+	case f.User != "":
+		id, err := userArg{f.User}.resolveID(c, env)
+		return "/users/" + id + "/features", err
+	case f.Group != "":
+		id, err := groupArg{f.organisationFlag, f.Group}.resolveGroupID(c, env)
+		return "/groups/" + id + "/features", err
+	}
+	return "/features" + f.query(), nil
+}
+
+// Run shows the switches.
+func (v featuresGet) Run(c *ctlCommand, env environment) error {
+	return v.call(c, env, http.MethodGet, nil)
+}
+
+// Run changes the named switches.
+func (v featuresSet) Run(c *ctlCommand, env environment) error {
+	service, err := c.identityClient(env)
+	if err != nil {
+		return err
+	}
+	path, err := v.resolvePath(c, env)
+	if err != nil {
+		return err
+	}
+	current := wire.Features{Switches: map[string]bool{}}
+	if err := service.Get("/v1"+path, &current); err != nil {
+		return err
+	}
+	for _, assignment := range v.Switches {
+		switch name, state, _ := strings.Cut(assignment, "="); {
+		case !slices.Contains(feature.Names(), name):
+			return fmt.Errorf("ctl: unknown feature %q; want one of %s", name, strings.Join(feature.Names(), ", "))
+		case state == "inherit":
+			delete(current.Switches, name)
+		case state == "on" || state == "off":
+			current.Switches[name] = state == "on"
+		default:
+			return errors.New("ctl: want " + name + "=on, off or inherit")
+		}
+	}
+	return v.call(c, env, http.MethodPut, wire.FeatureChange{Switches: current.Switches})
+}
+
+// Run requests wipes.
+func (v devicesWipe) Run(c *ctlCommand, env environment) error {
+	var out wire.Wipes
+	return c.callUser(env, v.userArg, http.MethodPost, "/wipes", wire.NewWipe{Device: v.Device}, &out, showWipes(&out))
+}
+
+// Run lists the newest 200 wipes.
+func (v devicesWipes) Run(c *ctlCommand, env environment) error {
+	parameters := []string{"user", strings.ToLower(v.User), "limit", "200"}
+	if v.Pending {
+		parameters = append(parameters, "state", wire.WipePending)
+	}
+	var out wire.Wipes
+	return c.callIdentity(env, http.MethodGet, "/wipes"+v.query(parameters...), nil, &out, showWipes(&out))
+}
+
+func showWipes(list *wire.Wipes) func(io.Writer) {
+	return func(w io.Writer) {
+		fmt.Fprintln(w, "EMAIL\tDEVICE\tNAME\tSTATE\tREQUESTED\tCOMPLETED")
+		for _, wipe := range list.Wipes {
+			fmt.Fprintf(w, "%s\t%s\t%q\t%s\t%s\t%s\n", wipe.Email, wipe.Device.ID, wipe.Device.Name, wipe.State, formatTime(wipe.Requested), formatTime(wipe.Completed))
+		}
+	}
+}

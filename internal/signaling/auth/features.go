@@ -1,0 +1,25 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// AuthorizeFeature applies the feature switches to a participant. A meeting outlasts the cloud token
+// with which it was joined, so the switches are read when the feature is used.
+func (a *Accounts) AuthorizeFeature(ctx context.Context, p signaling.Principal, name string) error {
+	switch allowed, err := a.issuer.AllowsFeature(ctx, cmp.Or(p.Domain, a.domain), p.Account, name); {
+	case err != nil || allowed:
+		return err
+	case p.Account == "":
+		return &wire.Error{Code: wire.Forbidden, Message: "the feature " + name + " requires an account in this organisation", Hint: "sign in and join again"}
+	}
+	return errFeatureDisabled(name)
+}
+
+func errFeatureDisabled(name string) *wire.Error {
+	return &wire.Error{Code: wire.Forbidden, Message: "the feature " + name + " is turned off for your account", Hint: "ask an administrator"}
+}
