@@ -96,8 +96,8 @@ export function saveFile(name: string, data: Blob): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-/** Saves the response to a GET request as a file. */
+/** Saves the response to a GET request as a file, under the server's file name or else under `name`. */
 export async function download<P extends keyof Routes['get'] & string>(name: string, path: P, ...[request]: Arguments<Operation<'get', P>['request']>): Promise<void> {
   const response = await fetchAuthorized('GET', buildUrl(path, (request ?? {}) as UrlParameters));
-  saveFile(name, await response.blob());
+  saveFile(/filename="?([^";]+)/.exec(response.headers.get('content-disposition') ?? '')?.[1] ?? name, await response.blob());
 }

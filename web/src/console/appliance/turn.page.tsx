@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import type { Admin } from '../api/schema';
 import { Badge, Button, DataTable, Loaded, PageHeader, adminPermissions, api, confirmAction, definePage, formatBytes, formatNumber, formatTime, useQuery } from '../ui';
 import { t } from './turn.text';
+import { UnreachableNodes } from './unreachable';
 
 type Allocation = Admin['Allocation'];
 
@@ -21,6 +22,7 @@ function Allocations(): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')} />
+      <UnreachableNodes nodes={query.data?.unreachable} />
       <Loaded query={query}>{({ allocations }) => (
         <DataTable label={t('title')} rows={allocations} rowKey={(row) => row.id} empty={t('empty')} emptyHint={t('emptyHint')}
           searchText={(row) => `${row.user} ${row.client} ${row.relayed} ${row.node ?? ''}`}

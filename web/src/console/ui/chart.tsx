@@ -22,6 +22,8 @@ interface ChartProps {
   readonly format: (value: number) => string;
   /** The value axis reaches at least this far, so that noise does not fill the chart. */
   readonly minimumRange?: number;
+  /** A fixed top of the value axis. */
+  readonly maximum?: number;
 }
 
 /** Returns SVG path data in a coordinate system of one unit per point, and heights from 0 (top) to 1. */
@@ -34,11 +36,11 @@ function barPath(values: Series['values'], top: number, index: number, count: nu
   return values.map((value, i) => (value ? `M${i + 0.15 + index * width} 1v${-value / top}h${width}V1z` : '')).join('');
 }
 
-export function Chart({ title, kind = 'line', labels, series, format, minimumRange = 0 }: ChartProps): VNode {
+export function Chart({ title, kind = 'line', labels, series, format, minimumRange = 0, maximum }: ChartProps): VNode {
   const [selected, setSelected] = useState<number | null>(null);
   const last = labels.length - 1;
   const point = Math.min(selected ?? last, last);
-  const top = axisMaximum(series.flatMap(({ values }) => values).reduce<number>((maximum, value) => Math.max(maximum, value ?? 0), minimumRange));
+  const top = maximum ?? axisMaximum(series.flatMap(({ values }) => values).reduce<number>((highest, value) => Math.max(highest, value ?? 0), minimumRange));
   const select = (index: number): void => setSelected(Math.max(0, Math.min(last, index)));
   const valueAtPoint = ({ values }: Series): string => (typeof values[point] === 'number' ? format(values[point]) : missing);
   const handleKey = (event: KeyboardEvent): void => {

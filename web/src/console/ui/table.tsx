@@ -29,11 +29,12 @@ interface TableProps<Row> {
   /** Controls next to the search box. */
   readonly filters?: ComponentChildren;
   readonly pageSize?: number;
+  readonly isSelected?: (row: Row) => boolean;
 }
 
 const defaultPageSize = 50;
 
-function Rows<Row>({ label, columns, rowKey, actions, empty, emptyHint, rows, searching }: TableProps<Row> & { rows: readonly Row[]; searching: boolean }): VNode {
+function Rows<Row>({ label, columns, rowKey, actions, empty, emptyHint, isSelected, rows, searching }: TableProps<Row> & { rows: readonly Row[]; searching: boolean }): VNode {
   if (rows.length === 0) return searching ? <EmptyState title={common('noMatches')} /> : <EmptyState title={empty}>{emptyHint}</EmptyState>;
   const visible = columns.filter((column) => column !== false);
   return (
@@ -47,7 +48,7 @@ function Rows<Row>({ label, columns, rowKey, actions, empty, emptyHint, rows, se
         </thead>
         <tbody>
           {rows.map((row) => (
-            <tr key={rowKey(row)}>
+            <tr key={rowKey(row)} aria-current={isSelected?.(row) || undefined}>
               {visible.map(({ header, kind, cell }) => <td key={header} class={kind}>{cell(row)}</td>)}
               {actions && <td class="actions"><div>{actions(row)}</div></td>}
             </tr>

@@ -1,0 +1,59 @@
+import type { VNode } from 'preact';
+import type { Admin } from '../api/schema';
+import { hasFeature } from '../session';
+import {
+  Badge, Button, DataTable, Dialog, Loaded, PageHeader, adminPermissions, api, common, definePage, formatBytes, formatDateTime, missing, openDialog, showToast, useQuery,
+} from '../ui';
+import { t } from './backups.text';
+
+type Backup = Admin['BackupStatus'];
+
+function BackupState({ backup: { error, verifyError, lastBackupAt } }: { backup: Backup }): VNode {
+  if (error || verifyError) return <><Badge tone="danger">{t(error ? 'failed' : 'verifyFailed')}</Badge><p class="help lines" lang="en">{error || verifyError}</p></>;
+  return lastBackupAt ? <Badge tone="good">{t('ok')}</Badge> : <Badge>{t('pending')}</Badge>;
+}
+
+function FilesDialog({ backup: { service, destination } }: { backup: Backup }): VNode {
+  const query = useQuery(() => api.get('/admin/v1/backups/files', { query: { service: service as 'core', destination } }));
+  return (
+    <Dialog wide title={`${t.value('service', service)} · ${destination}`}>
+      <Loaded query={query}>{({ files }) => (
+        <DataTable label={t('files')} rows={files} rowKey={({ name }) => name} empty={t('noFiles')} pageSize={10}
+          columns={[
+            { header: t('created'), kind: 'nowrap', cell: ({ createdAt }) => formatDateTime(createdAt) },
+            { header: t('kind'), kind: 'nowrap', cell: ({ full }) => t(full ? 'full' : 'incremental') },
+            { header: common('name'), cell: ({ name }) => <code>{name}</code> },
+          ]} />
+      )}</Loaded>
+    </Dialog>
+  );
+}
+
+function Backups(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/backups'), [], 3000);
+  const backUp = (): Promise<void> => api.post('/admin/v1/backups').then(() => showToast(t('requested')));
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')}>
+        {hasFeature('backups') && <Button write variant="primary" action="back-up" onClick={backUp}>{t('backUp')}</Button>}
+      </PageHeader>
+      <Loaded query={query}>{({ backups }) => (
+        <DataTable label={t('title')} rows={backups} rowKey={({ service, destination }) => `${service} ${destination}`} empty={t('empty')} emptyHint={t('emptyHint')}
+          columns={[
+            { header: t('service'), kind: 'nowrap', cell: ({ service }) => t.value('service', service) },
+            { header: t('destination'), cell: ({ destination }) => <code class="lines">{destination}</code> },
+            { header: common('status'), cell: (backup) => <BackupState backup={backup} /> },
+            { header: t('last'), kind: 'nowrap', cell: ({ lastBackupAt }) => formatDateTime(lastBackupAt) },
+            { header: t('size'), kind: 'number', cell: ({ bytes }) => (bytes > 0 ? formatBytes(bytes) : missing) },
+            { header: t('verified'), kind: 'nowrap', cell: ({ verifiedAt }) => formatDateTime(verifiedAt) },
+          ]}
+          actions={(backup) => <Button small action="files" onClick={() => openDialog(<FilesDialog backup={backup} />)}>{t('files')}</Button>} />
+      )}</Loaded>
+    </>
+  );
+}
+
+export default definePage({
+  id: 'backups', section: 'system', order: 20, title: () => t('title'), component: Backups,
+  access: adminPermissions({ read: 'status:read', write: 'backups:write' }),
+});

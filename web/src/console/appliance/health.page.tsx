@@ -1,0 +1,71 @@
+import type { VNode } from 'preact';
+import type { Admin } from '../api/schema';
+import { hasPermission } from '../session';
+import {
+  Badge, Card, Details, Loaded, Notice, PageHeader, Stats, adminPermissions, api, definePage, formatBytes, formatDateTime, formatNumber, missing, pageLink, useQuery,
+} from '../ui';
+import { t } from './health.text';
+import { UnreachableNodes } from './unreachable';
+
+type NodeHealth = Admin['NodeHealth'];
+
+function NodeCard({ node }: { node: NodeHealth }): VNode {
+  return (
+    <Card title={node.node} actions={<Badge tone={node.ready ? 'good' : 'danger'}>{t(node.ready ? 'ready' : 'notReady')}</Badge>}>
+      <Details items={[
+        Boolean(node.reason) && [t('reason'), node.reason],
+        [t('version'), node.version],
+        [t('started'), formatDateTime(node.startedAt)],
+        [t('load'), `${formatNumber(node.meetings)} / ${formatNumber(node.participants)}`],
+        [t('disk'), node.diskFreeBytes < 0 ? missing : formatBytes(node.diskFreeBytes)],
+        [t('certificate'), formatDateTime(node.certificateExpiresAt)],
+        ...node.services.map(({ name, ready, detail }) => [
+          t.value('service', name),
+          <><Badge tone={ready ? 'good' : 'danger'}>{t(ready ? 'ready' : 'serviceDown')}</Badge> {!ready && <span lang="en">{detail}</span>}</>,
+        ] as const),
+      ]} />
+    </Card>
+  );
+}
+
+function Overview({ health: { nodes, unreachable } }: { health: Admin['Health'] }): VNode {
+  const alerts = nodes.flatMap(({ node, alerts: ofNode }) => ofNode.map((alert) => ({ node, ...alert }))).sort((a, b) => a.severity.localeCompare(b.severity));
+  const ready = nodes.filter((node) => node.ready).length;
+  const total = nodes.length + unreachable.length;
+  const sum = (field: 'meetings' | 'participants'): string => formatNumber(nodes.reduce((count, node) => count + node[field], 0));
+  const meetingsLink = hasPermission('meetings:read') ? pageLink('meetings') : undefined;
+  const alertTone = (severity: string): 'danger' | 'warning' => (severity === 'critical' ? 'danger' : 'warning');
+  return (
+    <>
+      <Stats items={[
+        { label: t('readyNodes'), value: `${ready} / ${total}`, tone: ready === total ? 'good' : 'danger', href: pageLink('nodes') },
+        { label: t('meetings'), value: sum('meetings'), href: meetingsLink },
+        { label: t('participants'), value: sum('participants'), href: meetingsLink },
+        { label: t('alerts'), value: formatNumber(alerts.length), tone: alerts[0] && alertTone(alerts[0].severity) },
+      ]} />
+      <UnreachableNodes nodes={unreachable} />
+      <Card title={t('alerts')}>
+        {alerts.length === 0 && <Notice tone="good">{t('noAlerts')}</Notice>}
+        {alerts.map(({ node, kind, severity, subject, message, remedy }) => (
+          <Notice key={`${node} ${kind} ${subject}`} tone={alertTone(severity)} title={[t(`severity.${severity}`), total > 1 && node, subject].filter(Boolean).join(' · ')}>
+            <p class="lines" lang="en">{message}</p>
+            <p class="lines muted" lang="en">{remedy}</p>
+          </Notice>
+        ))}
+      </Card>
+      <div class="columns">{nodes.map((node) => <NodeCard key={node.node} node={node} />)}</div>
+    </>
+  );
+}
+
+function Health(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/health'), [], 5000);
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <Loaded query={query}>{(health) => <Overview health={health} />}</Loaded>
+    </>
+  );
+}
+
+export default definePage({ id: 'health', section: 'overview', order: 10, title: () => t('title'), component: Health, access: adminPermissions({ read: 'status:read' }) });

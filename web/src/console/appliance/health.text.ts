@@ -1,0 +1,25 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Health', '稼働状況'],
+  description: ['The current state of every node, and conditions that need attention.', '各ノードの現在の状態と、対応が必要なアラートです。'],
+  readyNodes: ['Nodes ready', '稼働中のノード'],
+  meetings: ['Meetings', '会議'],
+  participants: ['Participants', '参加者'],
+  alerts: ['Alerts', 'アラート'],
+  noAlerts: ['No alerts', 'アラートはありません'],
+  'severity.critical': ['Critical', '重大'],
+  'severity.warning': ['Warning', '警告'],
+  ready: ['Ready', '稼働中'],
+  notReady: ['Not ready', '受付停止中'],
+  reason: ['Reason', '理由'],
+  version: ['Version', 'バージョン'],
+  started: ['Started', '起動日時'],
+  disk: ['Free disk space', 'ディスクの空き容量'],
+  certificate: ['Certificate expires', '証明書の有効期限'],
+  load: ['Meetings / participants', '会議数 / 参加者数'],
+  serviceDown: ['Unavailable', '利用不可'],
+  'service.identity': ['Identity service', 'ID サービス'],
+  'service.kms': ['Key service (KMS)', '鍵管理サービス（KMS）'],
+  'service.sip': ['SIP gateway', 'SIP ゲートウェイ'],
+});

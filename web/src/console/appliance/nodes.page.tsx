@@ -1,0 +1,66 @@
+import type { VNode } from 'preact';
+import type { Admin } from '../api/schema';
+import { hasPermission } from '../session';
+import {
+  Badge, Button, DataTable, Loaded, Notice, PageHeader, adminPermissions, api, common, confirmAction, definePage, formatNumber, formatPercent, missing, useQuery,
+} from '../ui';
+import { t } from './nodes.text';
+
+type Node = Admin['Node'];
+
+const stateTones = { alive: 'good', draining: 'warning', failed: 'danger', left: 'neutral' } as const;
+
+function DrainState({ name }: { name: string }): VNode {
+  const { data } = useQuery(() => api.get('/admin/v1/nodes/{name}/drain', { path: { name } }), [name], 2000);
+  return <Badge tone="warning">{t(data?.done ? 'drained' : 'state.draining')}</Badge>;
+}
+
+function NodeActions({ node: { name, state, witnessOnly } }: { node: Node }): VNode | null {
+  const drain = (): void => confirmAction({
+    title: t('drainTitle', { name }), message: t('drainMessage'), label: t('drain'), danger: false,
+    run: () => api.put('/admin/v1/nodes/{name}/drain', { path: { name } }),
+  });
+  const remove = (): void => confirmAction({
+    title: t('removeTitle', { name }), message: t('removeMessage'), label: common('remove'),
+    run: () => api.delete('/admin/v1/nodes/{name}', { path: { name } }),
+  });
+  if (state === 'draining') return <Button small write action="resume" onClick={() => api.delete('/admin/v1/nodes/{name}/drain', { path: { name } })}>{t('resume')}</Button>;
+  if (state === 'alive') return witnessOnly ? null : <Button small write action="drain" onClick={drain}>{t('drain')}</Button>;
+  return hasPermission('cluster:write') ? <Button small variant="danger" action="remove" onClick={remove}>{common('remove')}</Button> : null;
+}
+
+function Cluster({ cluster: { member, nodes, redundant, redundancy } }: { cluster: Admin['ClusterStatus'] }): VNode {
+  return (
+    <>
+      {!member && <Notice title={t('standalone')}>{t('standaloneHint')}</Notice>}
+      {member && <Notice tone={redundant ? 'good' : 'warning'} title={t(redundant ? 'redundant' : 'notRedundant')}>{!redundant && <p lang="en">{redundancy}</p>}</Notice>}
+      <DataTable label={t('title')} rows={nodes} rowKey={(node) => node.name} empty={t('empty')}
+        columns={[
+          { header: t('node'), kind: 'nowrap', cell: (node) => <><strong>{node.name}</strong> {node.self && <Badge>{t('self')}</Badge>} {node.witnessOnly && <Badge>{t('witness')}</Badge>}</> },
+          { header: common('status'), cell: ({ name, state }) => (member && state === 'draining' ? <DrainState name={name} /> : <Badge tone={stateTones[state]}>{t(`state.${state}`)}</Badge>) },
+          member && { header: t('location'), cell: (node) => [node.region, node.zone].filter(Boolean).join(' / ') || missing },
+          { header: t('meetings'), kind: 'number', cell: (node) => formatNumber(node.meetings) },
+          { header: t('sessions'), kind: 'number', cell: (node) => `${formatNumber(node.sessions)} / ${formatNumber(node.maxSessions)}` },
+          member && { header: t('standby'), kind: 'number', cell: (node) => formatNumber(node.standbySessions) },
+          { header: t('cpu'), kind: 'number', cell: (node) => formatPercent(node.cpu) },
+          { header: t('version'), cell: (node) => node.version || missing },
+        ]}
+        actions={member ? (node) => <NodeActions node={node} /> : undefined} />
+    </>
+  );
+}
+
+function Nodes(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/cluster'), [], 2000);
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <Loaded query={query}>{(cluster) => <Cluster cluster={cluster} />}</Loaded>
+    </>
+  );
+}
+
+export default definePage({
+  id: 'nodes', section: 'system', order: 10, title: () => t('title'), component: Nodes,
+  access: adminPermissions({ read: 'status:read', write: 'nodes:write' }),
+});

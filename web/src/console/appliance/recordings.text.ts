@@ -1,0 +1,27 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Recordings', '録画'],
+  description: ['Stored meeting recordings, newest first. Downloads are recorded in the audit log.', '保存されている会議の録画です（新しい順）。ダウンロードは監査ログに記録されます。'],
+  empty: ['No recordings', '録画はありません'],
+  emptyHint: ['Hosts start a recording from within their meeting.', '録画は、主催者が会議の中で開始します。'],
+  truncated: ['Only the latest {count} recordings are listed. Enter a room ID to find older ones.', '最新の {count} 件のみ表示しています。それ以前の録画は、ルーム ID を入力して検索してください。'],
+  roomFilter: ['Room ID', 'ルーム ID'],
+  started: ['Started', '開始日時'],
+  room: ['Room', 'ルーム'],
+  duration: ['Duration', '長さ'],
+  size: ['Size', 'サイズ'],
+  incomplete: ['Incomplete', '一部欠落'],
+  archive: ['Download tracks', 'トラックをダウンロード'],
+  video: ['Download video', '動画をダウンロード'],
+  prepare: ['Create video', '動画を作成'],
+  'state.none': ['Stored', '保存済み'],
+  'state.preparing': ['Creating video', '動画を作成中'],
+  'state.ready': ['Video ready', '動画作成済み'],
+  'reason.running': ['Recording', '録画中'],
+  'reason.encrypted': ['End-to-end encrypted', 'エンドツーエンド暗号化'],
+  'reason.empty': ['No media', 'メディアなし'],
+  'reason.no_ffmpeg': ['Video needs ffmpeg', '動画の作成には ffmpeg が必要'],
+  'reason.no_space': ['Not enough disk space', 'ディスク容量不足'],
+  'reason.error': ['Video failed', '動画の作成に失敗'],
+});

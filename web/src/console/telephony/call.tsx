@@ -1,0 +1,45 @@
+// Columns and details that active calls and call records share.
+
+import type { VNode } from 'preact';
+import type { Sip } from '../api/schema';
+import { Button, Details, Dialog, formatDateTime, formatMilliseconds, formatNumber, missing, openDialog } from '../ui';
+import type { Column } from '../ui';
+import { t } from './calls.text';
+
+export type Call = Sip['CDR'];
+
+export function callColumns(): Column<Call>[] {
+  return [
+    { header: t('started'), kind: 'nowrap', cell: ({ startedAt }) => formatDateTime(startedAt) },
+    { header: t('direction'), kind: 'nowrap', cell: ({ direction }) => t(`direction.${direction}`) },
+    { header: t('from'), kind: 'code', cell: ({ from }) => from },
+    { header: t('to'), kind: 'code', cell: ({ to }) => to },
+    { header: t('trunk'), cell: ({ trunk, account }) => trunk || account || missing },
+  ];
+}
+
+function CallDialog({ call }: { call: Call }): VNode {
+  const { media, signaling } = call;
+  const items = [
+    [t('started'), formatDateTime(call.startedAt)],
+    [t('answered'), call.answeredAt && formatDateTime(call.answeredAt)],
+    [t('ended'), call.endedAt && formatDateTime(call.endedAt)],
+    [t('status'), call.status > 0 && `${call.status}${call.q850 ? ` (Q.850: ${call.q850})` : ''}`],
+    [t('reason'), call.reason],
+    [t('fraudRules'), call.fraudRules?.join(', ')],
+    [t('room'), call.room],
+    [t('user'), call.user],
+    [t('gateway'), call.gateway],
+    [t('peer'), [signaling.peer, signaling.transport, signaling.userAgent].filter(Boolean).join(', ')],
+    [t('callId'), call.callId],
+    [t('codec'), media.codec],
+    [t('srtp'), media.srtp],
+    [t('packets'), media.codec && `${formatNumber(media.packetsReceived)} / ${formatNumber(media.packetsLost)}`],
+    [t('jitter'), media.codec && formatMilliseconds(media.jitterSeconds)],
+  ] as const;
+  return <Dialog title={`${call.from} → ${call.to}`}><Details items={items.filter(([, value]) => value)} /></Dialog>;
+}
+
+export function DetailsButton({ call }: { call: Call }): VNode {
+  return <Button small action="details" onClick={() => openDialog(<CallDialog call={call} />)}>{t('details')}</Button>;
+}

@@ -1,0 +1,43 @@
+import type { VNode } from 'preact';
+import type { Sip } from '../api/schema';
+import { Card, Form, Loaded, NumberField, TextField, api, common, showToast, splitList, useForm, useQuery } from '../ui';
+import { t } from './trunks.text';
+
+const numberGroups = {
+  limits: ['maxConcurrent', 'maxConcurrentPerMeeting', 'maxCallMinutes', 'dailyCalls', 'dailyCallsPerUser', 'dailyMinutes'],
+  fraud: ['burstCalls', 'shortCalls', 'sequentialCalls', 'forbiddenCalls', 'destinationMeetings', 'blockMinutes'],
+} as const;
+
+const joinList = (list: readonly string[] | null): string => list?.join(', ') ?? '';
+
+function PolicyForm({ policy }: { policy: Sip['Policy'] }): VNode {
+  const form = useForm({ ...policy, countries: joinList(policy.countries), allowPrefixes: joinList(policy.allowPrefixes), denyPrefixes: joinList(policy.denyPrefixes) });
+  const save = async (): Promise<void> => {
+    const { countries, region, allowPrefixes, denyPrefixes } = form.values;
+    const lists = { countries: splitList(countries.toUpperCase()), allowPrefixes: splitList(allowPrefixes), denyPrefixes: splitList(denyPrefixes) };
+    await api.put('/admin/v1/sip/policy', { body: { ...form.values, ...lists, region: region.trim().toUpperCase() } });
+    showToast(common('saved'));
+  };
+  return (
+    <Form write onSubmit={save}>
+      <fieldset class="group two">
+        <legend>{t('destinations')}</legend>
+        <TextField label={t('countries')} help={t('countriesHelp')} {...form.bind('countries')} />
+        <TextField label={t('region')} help={t('regionHelp')} {...form.bind('region')} />
+        <TextField label={t('allowPrefixes')} {...form.bind('allowPrefixes')} />
+        <TextField label={t('denyPrefixes')} {...form.bind('denyPrefixes')} />
+      </fieldset>
+      {(['limits', 'fraud'] as const).map((group) => (
+        <fieldset key={group} class="group two">
+          <legend>{t(group)}</legend>
+          {numberGroups[group].map((name) => <NumberField key={name} required label={t(name)} {...form.bind(name)} />)}
+        </fieldset>
+      ))}
+    </Form>
+  );
+}
+
+export function Policy(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/sip/policy'));
+  return <Loaded query={query}>{(policy) => <Card><PolicyForm policy={policy} /></Card>}</Loaded>;
+}

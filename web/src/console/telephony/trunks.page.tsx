@@ -1,0 +1,40 @@
+import type { FunctionComponent, VNode } from 'preact';
+import { Button, PageHeader, Tabs, adminPermissions, definePage, openDialog, pageLink } from '../ui';
+import type { PageProps } from '../ui';
+import { BlockDialog, Blocks } from './blocks';
+import { Policy } from './policy';
+import { RouteDialog, Routes } from './routes';
+import { TrunkDialog, Trunks } from './trunks';
+import { t } from './trunks.text';
+
+interface View {
+  readonly id: string;
+  readonly content: FunctionComponent;
+  readonly add?: { readonly label: Parameters<typeof t>[0]; readonly dialog: () => VNode };
+}
+
+const views: readonly [View, ...View[]] = [
+  { id: 'trunks', content: Trunks, add: { label: 'addTrunk', dialog: () => <TrunkDialog /> } },
+  { id: 'routes', content: Routes, add: { label: 'addRoute', dialog: () => <RouteDialog /> } },
+  { id: 'policy', content: Policy },
+  { id: 'blocks', content: Blocks, add: { label: 'addBlock', dialog: () => <BlockDialog /> } },
+];
+
+function Telephony({ parameters: [id] }: PageProps): VNode {
+  const view = views.find((candidate) => candidate.id === id) ?? views[0];
+  const { add } = view;
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')}>
+        {add && <Button write variant="primary" action="add" onClick={() => openDialog(add.dialog())}>{t(add.label)}</Button>}
+      </PageHeader>
+      <Tabs label={t('title')} tabs={views.map((tab) => ({ href: pageLink('sip', tab.id), label: t.value('tab', tab.id), current: tab === view }))} />
+      <view.content />
+    </>
+  );
+}
+
+export default definePage({
+  id: 'sip', section: 'telephony', order: 10, title: () => t('title'), component: Telephony,
+  access: adminPermissions({ read: 'sip:read', write: 'sip:write', feature: 'sip' }),
+});
