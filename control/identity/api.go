@@ -47,6 +47,9 @@ func (s *Service) routes() http.Handler {
 	bots{s}.register(api)
 	integrations{s}.register(api)
 	keySessions{s}.register(api)
+	oauthClients{s}.register(api)
+	oauthConsent{s}.register(api)
+	signedSignIns{s}.register(api)
 	factorSignIn{s}.register(api)
 	ownFactors{s}.register(api)
 	factorAdministration{s}.register(api)
@@ -157,7 +160,7 @@ func (s *Service) registerPeople(api huma.API) {
 		})
 	huma.Register(api, operation("refresh", http.MethodPost, "/v1/session/refresh", "Refresh the tokens", needs{level: proven, secret: true}, 200, 401),
 		func(ctx context.Context, in *refreshIn) (*body[*wire.Session], error) {
-			return give(s.refresh(ctx, who(ctx).key, in.Body.RefreshToken, time.Duration(in.IdleSeconds)*time.Second))
+			return give(s.refresh(ctx, who(ctx).key, in.Body.RefreshToken, time.Duration(in.IdleSeconds)*time.Second, &refreshRequest{}))
 		})
 	huma.Register(api, operation("sign-out", http.MethodDelete, "/v1/session", "Sign this device out", needs{level: signedIn}, 204),
 		func(ctx context.Context, _ *nothing) (*nothing, error) {

@@ -236,26 +236,35 @@ func (b bots) create(ctx context.Context, in wire.NewBot, key string) (wire.Bot,
 		if err := requireFeature(tx, owner, feature.Bots, c.entry("bot.create", owner.organisation, name)); err != nil {
 			return out, e, err
 		}
-		if owned, err := store.All(tx, listOwnedBots, []any{owner.id, "", maxOwned}, scanBot); err != nil {
-			return out, e, err
-		} else if len(owned) == maxOwned {
-			return out, e, errTooMany("bots")
-		}
-		rules, err := readBotPolicy(tx, owner.organisation)
+		account, err := b.insert(tx, owner, name, in.Thumbprint)
 		if err != nil {
-			return out, e, err
-		}
-		account, now := id.New(botPrefix), store.Micros(b.service.cfg.Now())
-		if _, err := tx.Exec(addAccount, account, owner.organisation, account+"@"+owner.organisation+botMailSuffix, name,
-			keepRoles(policy.Roles{policy.Member}), toState(rules.AllowNew), now, now); err != nil {
-			return out, e, err
-		}
-		if _, err := tx.Exec(addBot, account, owner.id, in.Thumbprint); err != nil {
 			return out, e, err
 		}
 		out, err = one(tx, getBot, scanBot, account)
 		return out, c.entry("bot.create", owner.organisation, account), err
 	})
+}
+
+// insert creates the account of a bot and returns its ID.
+func (b bots) insert(tx *store.Tx, owner accountRow, name, thumbprint string) (string, error) {
+	if owned, err := store.All(tx, listOwnedBots, []any{owner.id, "", maxOwned}, scanBot); err != nil {
+		return "", err
+	} else if len(owned) == maxOwned {
+		return "", errTooMany("bots")
+	}
+	rules, err := readBotPolicy(tx, owner.organisation)
+	if err != nil {
+		return "", err
+	}
+	account, now := id.New(botPrefix), store.Micros(b.service.cfg.Now())
+	if _, err := tx.Exec(addAccount, account, owner.organisation, account+"@"+owner.organisation+botMailSuffix, name,
+		keepRoles(policy.Roles{policy.Member}), toState(rules.AllowNew), now, now); err != nil {
+		return "", err
+	}
+	if _, err := tx.Exec(addBot, account, owner.id, thumbprint); err != nil {
+		return "", err
+	}
+	return account, nil
 }
 
 func toState(allowed bool) string {

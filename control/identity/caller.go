@@ -92,6 +92,9 @@ func (s *Service) authenticate(ctx huma.Context, next func(huma.Context)) {
 		if told.Status == http.StatusUnauthorized {
 			ctx.SetHeader("WWW-Authenticate", `DPoP algs="ES256 EdDSA", error="`+told.Code+`"`) // RFC 9449 §7.1
 		}
+		if told.Code == wire.CodeInsufficientScope {
+			ctx.SetHeader("WWW-Authenticate", token.FormatScopeChallenge())
+		}
 		if told.Code == wire.CodeNonce {
 			ctx.SetHeader(dpop.NonceHeader, s.proofs.Nonce())
 		}
@@ -140,7 +143,7 @@ func (s *Service) identify(ctx huma.Context, want needs) (*caller, error) {
 		if err != nil {
 			return err
 		}
-		claims, untrue = token.NewVerifier(keys.count...).Verify(text, token.Cloud, s.cfg.Now())
+		claims, untrue = token.VerifyScoped(token.NewVerifier(keys.count...).Verify, text, token.Cloud, s.cfg.Now())
 		e.Organisation, e.Actor, e.Device = claims.Domain, claims.Subject, claims.Device
 		if untrue != nil {
 			return nil
@@ -162,13 +165,21 @@ func (s *Service) identify(ctx huma.Context, want needs) (*caller, error) {
 		return nil, s.answer(ctx.Context(), refuse(e, CauseToken, strange()))
 	}
 	r.Token = text
-	if err := s.proofs.VerifyFor(claims, ctx.Header(dpop.Header), r); err != nil {
+	err := s.proofs.VerifyFor(claims, ctx.Header(dpop.Header), r)
+	if errors.Is(err, dpop.ErrTarget) && claims.IsApplication() && s.cfg.OAuthIssuer != "" { // OAuth libraries sign the request URL
+		r.URL = s.cfg.OAuthIssuer + ctx.URL().Path
+		err = s.proofs.VerifyFor(claims, ctx.Header(dpop.Header), r)
+	}
+	if err != nil {
 		return nil, s.unproven(ctx.Context(), e, err)
+	}
+	if shut == nil {
+		shut = checkOperationScope(claims, e)
 	}
 	if shut == nil && !c.roles().May(want.right) {
 		shut = refuse(e, CauseRight+Cause(" "+string(want.right)), forbidden())
 	}
-	if shut == nil && c.device.isIntegration() && !slices.Contains(integrationOperations, e.Event) {
+	if shut == nil && c.device.isIntegration() && !claims.IsApplication() && !slices.Contains(integrationOperations, e.Event) {
 		shut = refuse(e, CauseRight+" do this as an integration", forbidden())
 	}
 	return c, s.answer(ctx.Context(), shut)

@@ -68,6 +68,9 @@ type Config struct {
 	KeyService func(domain string) [][]byte
 	// Peers connects the directory to other installations. [none]
 	Peers Peers
+	// OAuthIssuer is the origin of the listener that serves WithOAuth, and ApplianceURL that of the
+	// consent and device pages. [no OAuth endpoints]
+	OAuthIssuer, ApplianceURL string
 	// Password bounds the work for passwords.
 	Password password.Config
 	// Now is the clock. [time.Now]
@@ -275,6 +278,9 @@ func (s *Service) Tidy(ctx context.Context) error {
 			return err
 		}
 		if _, err := tx.Exec(dropWipes, store.Micros(now.Add(-wipeRetention))); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(deleteExpiredGrants, store.Micros(now)); err != nil {
 			return err
 		}
 		before := store.Micros(now.Add(-remembered))

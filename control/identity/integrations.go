@@ -18,8 +18,9 @@ import (
 
 const (
 	selectIntegrations = `SELECT i.id, i.name, i.owner, coalesce(o.email, ''), i.allowed, i.created, i.organisation,
-		(SELECT count(DISTINCT p.account) FROM id_approval p WHERE p.integration = i.id) FROM id_integration i LEFT JOIN id_account o ON o.id = i.owner WHERE `
-	selectApprovals = `SELECT p.id, p.integration, i.name, p.account, a.email, p.created, p.thumbprint, i.allowed
+		(SELECT count(DISTINCT p.account) FROM id_approval p WHERE p.integration = i.id),
+		EXISTS (SELECT 1 FROM id_oauth_client c WHERE c.integration = i.id) FROM id_integration i LEFT JOIN id_account o ON o.id = i.owner WHERE `
+	selectApprovals = `SELECT p.id, p.integration, i.name, p.account, a.email, p.created, p.thumbprint, i.allowed, p.grant_type, p.scope, p.expires
 		FROM id_approval p JOIN id_integration i ON i.id = p.integration JOIN id_account a ON a.id = p.account WHERE `
 )
 
@@ -54,7 +55,8 @@ type integrationRow struct {
 type approvalRow struct {
 	wire.Approval
 	thumbprint string
-	allowed    bool // its integration
+	allowed    bool   // its integration
+	grantType  string // of an OAuth grant
 }
 
 type approvalPage struct {
@@ -65,15 +67,17 @@ type approvalPage struct {
 
 func scanIntegration(row store.Row) (i integrationRow, err error) {
 	var created int64
-	err = row.Scan(&i.ID, &i.Name, &i.Owner, &i.OwnerEmail, &i.Allowed, &created, &i.organisation, &i.Users)
+	err = row.Scan(&i.ID, &i.Name, &i.Owner, &i.OwnerEmail, &i.Allowed, &created, &i.organisation, &i.Users, &i.OAuth)
 	i.Created = store.Time(created)
 	return i, err
 }
 
 func scanApproval(row store.Row) (a approvalRow, err error) {
-	var created int64
-	err = row.Scan(&a.ID, &a.Integration, &a.Name, &a.User, &a.Email, &created, &a.thumbprint, &a.allowed)
-	a.Created = store.Time(created)
+	var created, expires int64
+	err = row.Scan(&a.ID, &a.Integration, &a.Name, &a.User, &a.Email, &created, &a.thumbprint, &a.allowed, &a.grantType, &a.Scope, &expires)
+	if a.Created = store.Time(created); expires != 0 {
+		a.Expires = store.Time(expires)
+	}
 	return a, err
 }
 
@@ -242,6 +246,8 @@ func (g integrations) approve(ctx context.Context, in wire.NewApproval, key stri
 			return out, e, err
 		case !i.Allowed || i.organisation != c.account.organisation:
 			return out, e, refuse(e, causeDenied, problem.New(http.StatusForbidden, "your organisation does not allow this integration", "ask an administrator"))
+		case i.OAuth: // this approval would have no scopes
+			return out, e, problem.New(http.StatusConflict, "an OAuth client is approved on the consent page", "")
 		case len(existing) >= maxOwned:
 			return out, e, errTooMany("approvals")
 		case used > 0:

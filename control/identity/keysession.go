@@ -73,6 +73,9 @@ func readAccess(tx *store.Tx, account, thumbprint string, features ...string) (s
 		var approval approvalRow
 		approval, err = one(tx, findApproval, scanApproval, account, thumbprint)
 		allowed = allowed && approval.allowed
+		if approval.grantType != "" && !token.HasScope(approval.Scope, token.ScopeWebhooks) { // a narrower grant has replaced that of the webhook
+			return wire.AccessRevoked, nil
+		}
 	}
 	if isBot(account) || thumbprint != "" {
 		features = append(features, feature.Bots)
@@ -102,7 +105,7 @@ func (k keySessions) signIn(tx *store.Tx, credential, thumbprint string) (_ *wir
 		approval, err = one(tx, getApproval, scanApproval, credential)
 		d.id, d.account, d.name, d.proof = id.New(token.IntegrationDevicePrefix), approval.User, approval.Name, approval.thumbprint
 	}
-	if errors.Is(err, store.ErrNone) || err == nil && d.proof != thumbprint {
+	if errors.Is(err, store.ErrNone) || err == nil && (d.proof != thumbprint || approval.grantType != "") { // an OAuth grant has scopes
 		return nil, refuse(e, CauseUnknown, problem.Coded(http.StatusUnauthorized, wire.CodeSignIn, "no bot or approval has this ID and key", ""))
 	} else if err != nil {
 		return nil, err

@@ -161,6 +161,8 @@ type deviceRow struct {
 	id, account, proof, name    string
 	created, seen, ends         int64
 	generation, rotated, closed int64
+
+	scope string // of the next tokens of an OAuth grant; not stored
 }
 
 func scanDevice(r store.Row) (d deviceRow, err error) {

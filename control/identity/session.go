@@ -154,7 +154,7 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	claims := token.Claims{
 		Audience: token.KMS, ID: id.New("t_"), Expires: now.Add(life), Subject: a.id, Domain: a.organisation, Device: d.id, Proof: d.proof,
 	}
-	forKMS, err := keys.now.Sign(claims)
+	forKMS, err := signForDevice(keys.now, claims, a, d)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if claims.Groups, err = readInheritedGroups(tx, a.id); err != nil {
 		return nil, err
 	}
-	forCloud, err := keys.now.Sign(claims)
+	forCloud, err := signForDevice(keys.now, claims, a, d)
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +209,7 @@ func elsewhere(roles policy.Roles) string {
 const again = time.Minute
 
 // refresh gives a device fresh tokens for its refresh token, which is spent by it. One that was spent before says that there is a copy.
-func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string, reportedIdle time.Duration) (*wire.Session, error) {
+func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string, reportedIdle time.Duration, request *refreshRequest) (*wire.Session, error) {
 	e := entry{Event: "session.refresh"}
 	device, generation, ok := s.parseRefresh(text)
 	if !ok {
@@ -220,6 +220,9 @@ func (s *Service) refresh(ctx context.Context, key token.ProofKey, text string, 
 	err := s.update(ctx, func(tx *store.Tx) error {
 		out, told = nil, nil
 		d, a, p, err := s.owner(tx, device, &e)
+		if err == nil {
+			err = request.authorize(tx, &d, &p, e)
+		}
 		if err != nil {
 			return err
 		}
@@ -291,6 +294,11 @@ func (s *Service) signOut(tx *store.Tx, d deviceRow) error {
 	now := s.cfg.Now()
 	if _, err := tx.Exec(closeDevice, store.Micros(now), d.id); err != nil {
 		return err
+	}
+	if d.isApplication() { // its grant ends with it
+		if _, err := tx.Exec(dropApproval, d.account, d.proof); err != nil {
+			return err
+		}
 	}
 	return s.notify(tx, d.account, d.id)
 }

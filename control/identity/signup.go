@@ -26,6 +26,8 @@ func (s *Service) bootstrap(ctx context.Context, email string) (*wire.Bootstrap,
 		o, err := organisationByMail(tx, domain)
 		if organisation, ofBot := strings.CutSuffix(domain, botMailSuffix); ofBot {
 			o, err = organisationOf(tx, organisation)
+		} else if organisation, ofApplication := strings.CutSuffix(domain, applicationMailSuffix); ofApplication {
+			o, err = organisationOf(tx, organisation)
 		}
 		if errors.Is(err, store.ErrNone) {
 			return problem.New(http.StatusNotFound, "no organisation here has the mail domain "+domain, "an administrator can add it")

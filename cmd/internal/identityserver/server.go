@@ -102,7 +102,10 @@ func Run(ctx context.Context, c Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closePeers()) }()
-	svc, err := identity.Open(ctx, identity.Config{Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log})
+	svc, err := identity.Open(ctx, identity.Config{
+		OAuthIssuer: c.URL, ApplianceURL: c.ApplianceURL,
+		Name: c.Domain, Store: database, Shared: store.Remote(storeCfg.Database), Seed: seed, KeyService: c.kmsRoots, Peers: peers, Log: log,
+	})
 	if err != nil {
 		return err
 	}
@@ -179,7 +182,7 @@ func (c Config) acceptClients(group *run.Group, svc *identity.Service, channelSe
 		return fail(err)
 	}
 	if c.Listen != "" {
-		if err := c.serveHTTPS(group, svc, log); err != nil {
+		if err := c.serveHTTPS(group, identity.WithOAuth(svc, svc), log); err != nil {
 			return fail(err)
 		}
 	}

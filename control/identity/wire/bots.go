@@ -56,6 +56,7 @@ type Integration struct {
 	OwnerEmail string    `json:"ownerEmail" doc:"Empty if the owner has been deleted."`
 	Allowed    bool      `json:"allowed"`
 	Users      int       `json:"users" doc:"Number of accounts that have approved it."`
+	OAuth      bool      `json:"oauth,omitempty" doc:"It is an OAuth client."`
 	Created    time.Time `json:"created"`
 }
 
@@ -78,6 +79,8 @@ type Approval struct {
 	User        string    `json:"user"`
 	Email       string    `json:"email"`
 	Created     time.Time `json:"created"`
+	Scope       string    `json:"scope,omitempty" doc:"Of an OAuth grant: its scopes, separated by spaces."`
+	Expires     time.Time `json:"expires,omitzero" doc:"Of an OAuth grant."`
 }
 
 // Approvals is a page of approvals, ordered by ID.

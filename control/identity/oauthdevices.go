@@ -1,0 +1,163 @@
+package identity
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/identity/oauth"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const (
+	deviceCodeFlow     = "oauth device"
+	deviceCodeLifetime = 10 * time.Minute
+	pollInterval       = 5 * time.Second
+)
+
+// States of a device authorization.
+const (
+	deviceCodePending  = "pending"
+	deviceCodeApproved = "approved"
+	deviceCodeDenied   = "denied"
+)
+
+// deviceAuthorization is the state of a flow whose ID is the user code.
+type deviceAuthorization struct {
+	DeviceCode string    `json:"deviceCode"` // keyed hash
+	Client     string    `json:"client"`
+	Scope      string    `json:"scope"`
+	State      string    `json:"state"`
+	Expires    time.Time `json:"expires"`
+	Polled     time.Time `json:"polled,omitzero"`
+}
+
+// oauthDevices implements the device authorization grant (RFC 8628).
+type oauthDevices struct{ service *Service }
+
+// begin answers a device authorization request.
+func (o oauthDevices) begin(tx *store.Tx, r *tokenRequest) (out oauth.DeviceResponse, err error) {
+	s, flows := o.service, signInFlows{o.service}
+	if err := r.client.checkGrantType(wire.GrantDeviceCode, r.entry); err != nil {
+		return out, err
+	}
+	scope, err := oauth.ResolveScope(r.form.Get("scope"), r.client.scope)
+	if err != nil {
+		return out, refuseOAuth(r.entry, oauth.InvalidScope, err.Error())
+	}
+	for err == nil { // until the user code is unused
+		out.DeviceCode = rand.Text()
+		out.UserCode = oauth.DeriveUserCode(out.DeviceCode)
+		_, err = flows.load(tx, deviceCodeFlow, out.UserCode, "", new(deviceAuthorization), new(entry))
+	}
+	if !errors.As(err, new(*refusal)) {
+		return out, err
+	}
+	state := deviceAuthorization{
+		DeviceCode: s.secrets.digest(deviceCodeFlow, out.DeviceCode), Client: r.client.id, Scope: scope,
+		State: deviceCodePending, Expires: s.cfg.Now().Add(deviceCodeLifetime),
+	}
+	// The flow outlives the code, so that a device learns that its code has expired.
+	_, err = flows.begin(tx, flow{id: out.UserCode, kind: deviceCodeFlow, organisation: r.client.organisation, expires: state.Expires.Add(flowLifetime)}, state)
+	out.VerificationURI = s.cfg.ApplianceURL + oauth.DevicePage
+	out.VerificationURIComplete = out.VerificationURI + "#user_code=" + out.UserCode // the appliance does not see a fragment
+	out.ExpiresIn, out.Interval = int(deviceCodeLifetime/time.Second), int(pollInterval/time.Second)
+	return out, err
+}
+
+// redeem answers a device that polls the token endpoint.
+func (o oauthDevices) redeem(tx *store.Tx, r *tokenRequest) (*wire.Session, error) {
+	s, flows, deviceCode := o.service, signInFlows{o.service}, r.form.Get("device_code")
+	var state deviceAuthorization
+	f, err := flows.load(tx, deviceCodeFlow, oauth.DeriveUserCode(deviceCode), "", &state, &r.entry)
+	now := s.cfg.Now()
+	switch {
+	case errors.As(err, new(*refusal)), err == nil && !hmac.Equal([]byte(state.DeviceCode), []byte(s.secrets.digest(deviceCodeFlow, deviceCode))):
+		return nil, refuseOAuth(r.entry, oauth.InvalidGrant, "the device code is unknown or was already used")
+	case err != nil:
+		return nil, err
+	case state.Client != r.client.id:
+		return nil, refuseOAuth(r.entry, oauth.InvalidGrant, "the device code belongs to another client")
+	case !now.Before(state.Expires):
+		return nil, refuseOAuth(r.entry, oauth.ExpiredToken, "the device code has expired")
+	case state.State == deviceCodeDenied:
+		return nil, problem.Coded(http.StatusBadRequest, oauth.AccessDenied, "the user has denied the request", "")
+	case state.State == deviceCodePending && now.Sub(state.Polled) < pollInterval-time.Second: // a second for jitter
+		return nil, problem.Coded(http.StatusBadRequest, oauth.SlowDown, "poll less often", "")
+	case state.State == deviceCodePending:
+		state.Polled = now
+		r.deferred = problem.Coded(http.StatusBadRequest, oauth.AuthorizationPending, "the user has not decided yet", "")
+		return nil, flows.save(tx, f, state)
+	}
+	if _, err := flows.take(tx, deviceCodeFlow, f.id, "", &state, &r.entry); err != nil {
+		return nil, err
+	}
+	return r.openGrant(tx, s, wire.GrantDeviceCode, f.account, state.Scope)
+}
+
+// loadPending returns the undecided authorization with a typed user code.
+func (o oauthDevices) loadPending(tx *store.Tx, c *caller, typed string) (f flow, state deviceAuthorization, err error) {
+	f, err = signInFlows(o).load(tx, deviceCodeFlow, oauth.NormalizeUserCode(typed), "", &state, new(entry))
+	if errors.As(err, new(*refusal)) || err == nil && (state.State != deviceCodePending || !o.service.cfg.Now().Before(state.Expires)) {
+		err = refuse(c.entry("oauth.consent", c.account.organisation, ""), "user code is unknown, used or expired",
+			problem.Coded(http.StatusNotFound, wire.CodeUserCode, "the code is wrong, already used or expired", "get a new code on the device"))
+	}
+	return f, state, err
+}
+
+// checkGuess locks an account out of user codes after several wrong ones (RFC 8628 §5.1).
+func (o oauthDevices) checkGuess(ctx context.Context, typed string) error {
+	s, c := o.service, who(ctx)
+	err := s.cfg.Store.View(ctx, func(tx *store.Tx) error { _, _, err := o.loadPending(tx, c, typed); return err })
+	if err != nil && !errors.As(err, new(*refusal)) {
+		return s.answer(ctx, err)
+	}
+	if allowed, lockErr := s.lockouts.record(ctx, "user code "+c.account.id, err == nil); lockErr != nil {
+		err = lockErr
+	} else if !allowed {
+		err = refuse(c.entry("oauth.consent", c.account.organisation, ""), CauseLocked,
+			problem.Coded(http.StatusTooManyRequests, "rate_limited", "too many wrong codes", "try again in a few minutes"))
+	}
+	return s.answer(ctx, err)
+}
+
+func (o oauthDevices) describe(ctx context.Context, typed string) (wire.ConsentPrompt, error) {
+	if err := o.checkGuess(ctx, typed); err != nil {
+		return wire.ConsentPrompt{}, err
+	}
+	return readObject(ctx, o.service, func(tx *store.Tx) (wire.ConsentPrompt, error) {
+		f, state, err := o.loadPending(tx, who(ctx), typed)
+		if err != nil {
+			return wire.ConsentPrompt{}, err
+		}
+		client, err := findConsentClient(tx, who(ctx), state.Client)
+		return wire.ConsentPrompt{Name: client.name, OwnerEmail: client.ownerEmail, Scopes: strings.Fields(state.Scope), UserCode: f.id}, err
+	})
+}
+
+func (o oauthDevices) decide(ctx context.Context, typed string, approve bool) error {
+	if err := o.checkGuess(ctx, typed); err != nil {
+		return err
+	}
+	_, err := writeObject(ctx, o.service, "", nil, func(tx *store.Tx, c *caller) (_ nothing, e entry, err error) {
+		f, state, err := o.loadPending(tx, c, typed)
+		if err != nil {
+			return nothing{}, e, err
+		}
+		client, err := findConsentClient(tx, c, state.Client)
+		if err != nil {
+			return nothing{}, e, err
+		}
+		if f.account, state.State = c.account.id, deviceCodeDenied; approve {
+			state.State = deviceCodeApproved
+		}
+		return nothing{}, newConsentEntry(c, client, state.Scope, approve), signInFlows(o).save(tx, f, state)
+	})
+	return err
+}
