@@ -40,6 +40,7 @@ func (s *Service) routes() http.Handler {
 	s.registerAdministration(api)
 	directory{s}.register(api)
 	groups{s}.register(api)
+	registerSingleSignOn(s, api, mux)
 	lists{s}.register(api)
 	featureSwitches{s}.register(api)
 	wipes{s}.register(api)

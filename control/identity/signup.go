@@ -45,7 +45,7 @@ func (s *Service) bootstrap(ctx context.Context, email string) (*wire.Bootstrap,
 		if roots := s.cfg.KeyService(o.domain); len(roots) > 0 {
 			out.KMS = &wire.KeyService{Domain: o.domain, Roots: roots}
 		}
-		return nil
+		return addSignInProvider(tx, out, domain)
 	})
 	return out, s.answer(ctx, err)
 }
@@ -160,6 +160,9 @@ func (s *Service) signUp(ctx context.Context, key token.ProofKey, in wire.SignUp
 		}
 		now := store.Micros(s.cfg.Now())
 		a := accountRow{id: id.New("u_"), organisation: by.organisation.domain, email: email, name: name, roles: by.roles, state: active, created: now, seen: now}
+		if err := checkLocalSignIn(tx, a, e); err != nil {
+			return err
+		}
 		if _, err := tx.Exec(addAccount, a.id, a.organisation, a.email, a.name, keepRoles(a.roles), a.state, a.created, a.seen); err != nil {
 			return err
 		}

@@ -10,6 +10,8 @@ type Bootstrap struct {
 	Methods []string    `json:"methods" nullable:"false" doc:"Supported sign-in methods."`
 	SignUp  string      `json:"signUp" enum:"claim,invitation,open" doc:"Requirement for a new account: the claim code, an invitation, or none."`
 	KMS     *KeyService `json:"kms,omitempty" doc:"The key service to trust."`
+
+	SSO *SignInProvider `json:"sso,omitempty" doc:"The identity provider of the address."`
 }
 
 // KeyService is the key service of an organisation.

@@ -1,0 +1,101 @@
+package sso
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/identity/wire"
+)
+
+const maxSubjectBytes = 512
+
+// User is what a provider asserts about a user.
+type User struct {
+	Subject, DirectoryID string
+	Email                string // empty if absent or not verified
+	Name                 string
+	Groups               []string
+	GroupsOmitted        bool // Entra ID leaves the groups out if there are too many
+	Claims               ClaimSet
+}
+
+// ClaimSet holds OIDC claims or SAML attributes by name.
+type ClaimSet map[string][]string
+
+const (
+	nameIDClaim = "NameID"
+	wsClaims    = "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/"
+	msClaims    = "http://schemas.microsoft.com/"
+)
+
+// The names that OIDC, LDAP-based SAML providers, Entra ID, AD FS and Okta use by default.
+var (
+	emailClaims     = []string{"email", "mail", "urn:oid:0.9.2342.19200300.100.1.3", wsClaims + "emailaddress"}
+	nameClaims      = []string{"name", "displayName", "urn:oid:2.16.840.1.113730.3.1.241", msClaims + "identity/claims/displayname", "cn", "urn:oid:2.5.4.3"}
+	givenNameClaims = []string{"given_name", "givenName", "firstName", "urn:oid:2.5.4.42", wsClaims + "givenname"}
+	surnameClaims   = []string{"family_name", "sn", "lastName", "urn:oid:2.5.4.4", wsClaims + "surname"}
+	groupClaims     = []string{"groups", "memberOf", "isMemberOf", "urn:oid:1.3.6.1.4.1.5923.1.5.1.1", msClaims + "ws/2008/06/identity/claims/groups", "http://schemas.xmlsoap.org/claims/Group"}
+	overageClaims   = []string{"_claim_names.groups", "hasgroups", msClaims + "claims/groups.link"}
+)
+
+// lookUpAll returns the values of the configured claim or, if none is configured, of the first default present.
+func (c ClaimSet) lookUpAll(configured string, defaults ...string) []string {
+	if configured != "" {
+		return c[configured]
+	}
+	for _, name := range defaults {
+		if len(c[name]) > 0 {
+			return c[name]
+		}
+	}
+	return nil
+}
+
+func (c ClaimSet) lookUp(configured string, defaults ...string) string {
+	if values := c.lookUpAll(configured, defaults...); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
+// readUser extracts a user. subjectClaim is the protocol's default.
+func (c ClaimSet) readUser(names wire.ClaimNames, subjectClaim string) (User, error) {
+	subjectClaim = cmp.Or(names.Subject, subjectClaim)
+	subjects := c[subjectClaim]
+	if len(subjects) != 1 || subjects[0] == "" || len(subjects[0]) > maxSubjectBytes || strings.ContainsRune(subjects[0], 0) {
+		return User{Claims: c}, newError(Claims, "set claims.subject to a claim that has one permanent value",
+			"want one value of 1 to %d bytes in %q, got %d values", maxSubjectBytes, subjectClaim, len(subjects))
+	}
+	u := User{
+		Subject: subjects[0], DirectoryID: c.lookUp(names.DirectoryID, subjectClaim), Email: c.lookUp(names.Email, emailClaims...),
+		Name: c.lookUp(names.Name, nameClaims...), Groups: c.lookUpAll(names.Groups, groupClaims...), Claims: c,
+	}
+	if u.Name == "" {
+		u.Name = strings.TrimSpace(c.lookUp("", givenNameClaims...) + " " + c.lookUp("", surnameClaims...))
+	}
+	u.GroupsOmitted = len(u.Groups) == 0 && c.lookUp("", overageClaims...) != ""
+	return u, nil
+}
+
+// Abridge returns a copy that fits a response of the secure channel.
+func (c ClaimSet) Abridge() map[string][]string {
+	out, budget := map[string][]string{}, 16<<10
+	names := make([]string, 0, len(c))
+	for name := range c {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		values := c[name]
+		name = Truncate(name, 256)
+		for _, value := range values[:min(len(values), 50)] {
+			value = Truncate(value, 256)
+			if budget -= len(name) + len(value); budget < 0 {
+				return out
+			}
+			out[name] = append(out[name], value)
+		}
+	}
+	return out
+}
