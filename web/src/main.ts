@@ -12,6 +12,7 @@ import './style/telephone.css';
 import './style/watch.css';
 import './style/embedded.css';
 import './account/account.css';
+import './account/factors.css';
 import { App } from './app';
 import { Surroundings } from './embedded';
 import type { Entry } from './entry';

@@ -10322,8 +10322,49 @@ function Ug(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
 	return [t(Vg), t(Hg)].filter(Boolean).join(" · ");
 }
-// src/messaging/wire.ts
-var Wg = "/api/v1/messaging", Gg = 65536, Kg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), qg = (e) => e.slice(e.lastIndexOf("@") + 1), Jg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Yg = 3e3, Xg = 5e3, Zg = (e, t) => `${e}/${t}`, Qg = class {
+// src/account/signinservice.ts
+var Wg = class {
+	pending;
+	constructor(e) {
+		this.pending = e;
+	}
+	async submitPassword(e, t) {
+		return await this.pending.start(), this.pending.step("/v1/sign-in/password", {
+			email: e,
+			password: t,
+			deviceName: this.pending.deviceName
+		}, !1);
+	}
+	async signInWithCode(e, t, n) {
+		let { secondFactor: r } = await this.submitPassword(e, t);
+		if (r?.enroll) throw new i("second_factor_required");
+		r && await this.submitFactor({
+			flow: r.flow,
+			code: await n()
+		});
+	}
+	async beginPasswordless(e) {
+		return await this.pending.start(), this.pending.post("/v1/sign-in/passkey", {
+			origin: e,
+			deviceName: this.pending.deviceName
+		});
+	}
+	beginPasskey(e, t) {
+		return this.pending.post("/v1/sign-in/passkey", {
+			flow: e,
+			origin: t
+		});
+	}
+	beginTotp(e) {
+		return this.pending.post("/v1/sign-in/totp", { flow: e });
+	}
+	submitFactor(e) {
+		return this.pending.step("/v1/sign-in/factor", e);
+	}
+	finish() {
+		return this.pending.finish();
+	}
+}, Gg = "/api/v1/messaging", Kg = 65536, qg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Jg = (e) => e.slice(e.lastIndexOf("@") + 1), Yg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Xg = 3e3, Zg = 5e3, Qg = (e, t) => `${e}/${t}`, $g = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10337,17 +10378,17 @@ var Wg = "/api/v1/messaging", Gg = 65536, Kg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Zg(e, t),
+			key: Qg(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Yg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < Xg || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Zg(e, t))?.keys() ?? []];
+		return [...this.typists.get(Qg(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10370,13 +10411,13 @@ var Wg = "/api/v1/messaging", Gg = 65536, Kg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Zg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Xg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = Qg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Zg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, $g = 3e4, e_ = 4e3, t_ = 6, n_ = /* @__PURE__ */ new Set([
+}, e_ = 3e4, t_ = 4e3, n_ = 6, r_ = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10385,19 +10426,19 @@ var Wg = "/api/v1/messaging", Gg = 65536, Kg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), r_ = (e, t) => a(e).code === t, i_ = (e) => n_.has(a(e).code);
-function a_(e) {
-	return Math.min(200 * 2 ** e, e_) * (.5 + Math.random() / 2);
+]), i_ = (e, t) => a(e).code === t, a_ = (e) => r_.has(a(e).code);
+function o_(e) {
+	return Math.min(200 * 2 ** e, t_) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!i_(e) || t + 1 === t_) throw e;
-		await new Promise((e) => setTimeout(e, a_(t)));
+		if (!a_(e) || t + 1 === n_) throw e;
+		await new Promise((e) => setTimeout(e, o_(t)));
 	}
 }
-var o_ = class {
+var s_ = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -10418,8 +10459,8 @@ var o_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Wg + t, {
-			signal: AbortSignal.timeout($g),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Gg + t, {
+			signal: AbortSignal.timeout(e_),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10440,7 +10481,7 @@ var o_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Wg + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, Gg + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10450,21 +10491,21 @@ var o_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, s_ = 200, c_ = 320, l_ = 16, u_ = 5e3, d_ = class {
+}, c_ = 200, l_ = 320, u_ = 16, d_ = 5e3, f_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${qg(e.backend.account)}`;
+		this.services = e, this.suffix = `@${Jg(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= c_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += s_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + s_)))));
+		let t = e.filter((e) => e.length <= l_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += c_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + c_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10474,13 +10515,13 @@ var o_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(qg)])].slice(0, l_), n = (e) => t.indexOf(qg(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Jg)])].slice(0, u_), n = (e) => t.indexOf(Jg(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, u_));
+			}, d_));
 		}
 	}
 	remember(e) {
@@ -10497,8 +10538,8 @@ var o_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, f_ = 2 ** 31, p_ = 4 << 20, m_ = 12, h_ = 255, g_ = (e) => Math.max(1, Math.ceil(e / p_));
-function __(e) {
+}, p_ = 2 ** 31, m_ = 4 << 20, h_ = 12, g_ = 255, __ = (e) => Math.max(1, Math.ceil(e / m_));
+function v_(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10506,71 +10547,71 @@ function __(e) {
 		size: e
 	};
 }
-function v_(e = []) {
+function y_(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function y_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > h_ ? [
+function b_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > g_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var b_ = (e) => typeof e == "object" && e ? e : {}, x_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function S_(e) {
-	let { id: t, key: n, size: r } = b_(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && x_(r, 0, f_) ? {
+var x_ = (e) => typeof e == "object" && e ? e : {}, S_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function C_(e) {
+	let { id: t, key: n, size: r } = x_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && S_(r, 0, p_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function C_(e) {
-	let [t, { width: n, height: r }] = [S_(e), b_(e)];
-	return t && t.size <= 524288 && x_(n, 1, 1024) && x_(r, 1, 1024) ? {
+function w_(e) {
+	let [t, { width: n, height: r }] = [C_(e), x_(e)];
+	return t && t.size <= 524288 && S_(n, 1, 1024) && S_(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function w_(e) {
+function T_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = b_(e), [i, a] = [S_(e), C_(r)];
+		let { name: t, type: n, preview: r } = x_(e), [i, a] = [C_(e), w_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: y_(t),
+			name: b_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function T_({ id: e, size: t }, n) {
+function E_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var E_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function D_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(m_));
+var D_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function O_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(h_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: T_(e, t)
-	}, await E_(e, "encrypt"), n)));
+		additionalData: E_(e, t)
+	}, await D_(e, "encrypt"), n)));
 }
-async function O_(e, t, n) {
+async function k_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, m_),
-		additionalData: T_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await E_(e, "decrypt"), n.subarray(m_)).catch(() => null);
+		iv: n.subarray(0, h_),
+		additionalData: E_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await D_(e, "decrypt"), n.subarray(h_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var k_ = "sotto messaging 1", A_ = 128, j_ = 12, M_ = 16, N_ = 64;
-function P_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var A_ = "sotto messaging 1", j_ = 128, M_ = 12, N_ = 16, P_ = 64;
+function F_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		k_,
+		A_,
 		e,
 		t,
 		n,
@@ -10578,34 +10619,34 @@ function P_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function F_(e) {
+function I_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${k_} content`)
+		info: v(`${A_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function I_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / A_) * A_).fill(32);
+function L_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / j_) * j_).fill(32);
 	return n.set(t), n;
 }
-function L_(e) {
-	return j_ + I_(e).length + M_;
+function R_(e) {
+	return M_ + L_(e).length + N_;
 }
-async function R_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(j_)), i = await crypto.subtle.encrypt({
+async function z_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(M_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: P_(t)
-	}, e, I_(n));
+		additionalData: F_(t)
+	}, e, L_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function z_(e) {
+function B_(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -10614,48 +10655,48 @@ function z_(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > N_) return null;
+		if ("[{".includes(e) && ++r > P_) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function B_(e, t, n) {
+async function V_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, j_),
-			additionalData: P_(t)
+			iv: r.subarray(0, M_),
+			additionalData: F_(t)
 		};
-		return z_(await crypto.subtle.decrypt(i, e, r.subarray(j_)));
+		return B_(await crypto.subtle.decrypt(i, e, r.subarray(M_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var V_ = 32, H_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function U_(e) {
+var H_ = 32, U_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function W_(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = w_(e.files);
+	let i = T_(e.files);
 	return {
 		text: t,
-		mentions: H_(n),
+		mentions: U_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function W_(e) {
-	if (L_(e) > 65536) throw new i("too_large", `a message has at most ${Gg} bytes of ciphertext`);
+function G_(e) {
+	if (R_(e) > 65536) throw new i("too_large", `a message has at most ${Kg} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function G_(e) {
+function K_(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function K_(e, t, n) {
+async function q_(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10665,14 +10706,14 @@ async function K_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: H_((await e.open({
-			...G_(n),
+		emoji: U_((await e.open({
+			...K_(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= V_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = U_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= H_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = W_(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10691,9 +10732,9 @@ async function K_(e, t, n) {
 	};
 }
 // src/messaging/zip.ts
-var q_ = 65535, J_ = 4294967295, Y_ = 20, X_ = 45, Z_ = 8, Q_ = 2056, $_;
-function ev(e, t) {
-	let n = $_ ??= Int32Array.from({ length: 256 }, (e, t) => {
+var J_ = 65535, Y_ = 4294967295, X_ = 20, Z_ = 45, Q_ = 8, $_ = 2056, ev;
+function tv(e, t) {
+	let n = ev ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -10701,7 +10742,7 @@ function ev(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function tv(e) {
+function nv(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -10711,7 +10752,7 @@ function tv(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* nv(e) {
+async function* rv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -10719,41 +10760,41 @@ async function* nv(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* rv(e, t) {
-	let n = $(2, Q_, Z_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* iv(e, t) {
+	let n = $(2, $_, Q_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, Y_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, X_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = ev(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = tv(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of nv(tv(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= J_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of rv(nv(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Y_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= J_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? X_ : Y_;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, J_)), e, f)), a += o.length + l + d.length;
+		let f = a >= Y_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Z_ : X_;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Y_)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield iv(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield av(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function iv(e, t, n) {
-	let r = Math.min(e, q_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, J_), Math.min(n, J_)), $(2, 0));
-	return e < q_ && t < J_ && n < J_ ? i : y($(4, 101075792), $(8, 44), $(2, X_, X_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function av(e, t, n) {
+	let r = Math.min(e, J_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Y_), Math.min(n, Y_)), $(2, 0));
+	return e < J_ && t < Y_ && n < Y_ ? i : y($(4, 101075792), $(8, 44), $(2, Z_, Z_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var av = 1, ov = "the content cannot be decrypted";
-function sv(e) {
+var ov = 1, sv = "the content cannot be decrypted";
+function cv(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var cv = (e) => e.length > 0 ? e : void 0;
-async function* lv(e, t = []) {
+var lv = (e) => e.length > 0 ? e : void 0;
+async function* uv(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var uv = class {
+var dv = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -10763,7 +10804,7 @@ var uv = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return tv(rv(this.listEntries(e, t), this.started));
+		return nv(iv(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -10791,7 +10832,7 @@ var uv = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: lv(a, n)
+					content: uv(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -10801,7 +10842,7 @@ var uv = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: av,
+			format: ov,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -10809,7 +10850,7 @@ var uv = class {
 		};
 		yield {
 			name: "export.json",
-			content: lv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: uv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -10820,11 +10861,11 @@ var uv = class {
 			Object.assign(t, {
 				title: a || void 0,
 				peer: s || void 0,
-				error: o ? ov : void 0
+				error: o ? sv : void 0
 			}), t.members = (await e.members.list()).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
 			for (let a = 0, o = !0; o;) {
-				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => K_(i, e.resource, t))));
+				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => q_(i, e.resource, t))));
 				yield v(c.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += c.length, a = c.at(-1)?.sequence ?? 0, o = s.more && c.length > 0;
 			}
 		} catch (e) {
@@ -10834,10 +10875,10 @@ var uv = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* nv(e.files.open(t));
+			yield* rv(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (i_(e) || t === "unauthorized") throw e;
+			if (a_(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -10847,7 +10888,7 @@ var uv = class {
 		for (let e of a === "text" ? [o] : [o, ...f]) this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let m = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${sv(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${cv(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -10865,13 +10906,13 @@ var uv = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: cv(f),
+			accounts: lv(f),
 			reactions: p.size > 0 ? Object.fromEntries(p) : void 0,
-			files: cv(m),
-			error: t.unreadable ? ov : void 0
+			files: lv(m),
+			error: t.unreadable ? sv : void 0
 		};
 	}
-}, dv = class {
+}, fv = class {
 	space;
 	transport;
 	report;
@@ -10918,12 +10959,12 @@ var uv = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, fv = /* @__PURE__ */ new Set([
+}, pv = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), pv = class {
+]), mv = class {
 	store;
 	submit;
 	changed;
@@ -10969,7 +11010,7 @@ var uv = class {
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (i_(e) || fv.has(n)) throw e;
+				if (a_(e) || pv.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -10985,16 +11026,16 @@ var uv = class {
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, a_(t.failures++));
+		}, o_(t.failures++));
 	}
-}, mv = class {
+}, hv = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw r_(e, "not_found") ? new i("no_push") : e;
+			throw i_(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -11013,15 +11054,15 @@ var uv = class {
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!r_(e, "not_found")) throw e;
+			if (!i_(e, "not_found")) throw e;
 		});
 	}
-}, hv = "[\\p{Script=Latin}\\p{Nd}]", gv = RegExp(`^${hv}`, "u"), _v = RegExp(`${hv}$`, "u"), vv = /[^][\p{M}\uff9e\uff9f]*/gu, yv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), bv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function xv(e, t) {
-	let n = t.map(yv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (gv.test(e) ? `(?<!${hv})` : "") + bv(e) + (_v.test(e) ? `(?!${hv})` : ""));
+}, gv = "[\\p{Script=Latin}\\p{Nd}]", _v = RegExp(`^${gv}`, "u"), vv = RegExp(`${gv}$`, "u"), yv = /[^][\p{M}\uff9e\uff9f]*/gu, bv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), xv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Sv(e, t) {
+	let n = t.map(bv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (_v.test(e) ? `(?<!${gv})` : "") + xv(e) + (vv.test(e) ? `(?!${gv})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(vv)) for (r += yv(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(yv)) for (r += bv(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -11035,32 +11076,32 @@ function xv(e, t) {
 	}
 	return a;
 }
-function Sv(e, t) {
-	let n = yv(e), r = yv(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (gv.test(e) ? `(?<!${hv})` : "") + bv(e) + (_v.test(e) ? `${hv}*` : "");
+function Cv(e, t) {
+	let n = bv(e), r = bv(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (_v.test(e) ? `(?<!${gv})` : "") + xv(e) + (vv.test(e) ? `${gv}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var Cv = 1024, wv = 50;
-async function Tv(e, t, n) {
+var wv = 1024, Tv = 50;
+async function Ev(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > Cv) throw new i("too_large", `a query has at most ${Cv} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > wv) throw new i("bad_request", `limit must be 1 to ${wv}`);
+	if (new TextEncoder().encode(r).length > wv) throw new i("too_large", `a query has at most ${wv} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Tv) throw new i("bad_request", `limit must be 1 to ${Tv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Dv(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Ov(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Ev(e, t, {
+		if ((await e.list()).includes("search")) return await Dv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!r_(e, "no_consent")) throw e;
+		if (!i_(e, "no_consent")) throw e;
 	}
-	return Dv(t, n, a);
+	return Ov(t, n, a);
 }
-async function Ev(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Dv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -11082,12 +11123,12 @@ async function Ev(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Dv(e, t, n) {
+function Ov(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Sv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Cv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -11104,7 +11145,7 @@ function Dv(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Ov = 429e5, kv = class {
+var kv = 429e5, Av = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -11115,7 +11156,7 @@ var Ov = 429e5, kv = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => r_(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => i_(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -11125,7 +11166,7 @@ var Ov = 429e5, kv = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Ov) throw new i("stale_channel");
+			if (s < 0 || s > kv) throw new i("stale_channel");
 			let c = Tr(), f = {
 				resource: l,
 				key: u,
@@ -11152,7 +11193,7 @@ var Ov = 429e5, kv = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw r_(e, "stale_channel") && c(), e;
+			throw i_(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -11166,7 +11207,7 @@ var Ov = 429e5, kv = class {
 			createdAt: Date.now()
 		};
 	}
-}, Av = "/events", jv = 2e4, Mv = 3e4, Nv = class {
+}, jv = "/events", Mv = 2e4, Nv = 3e4, Pv = class {
 	url;
 	transport;
 	listener;
@@ -11177,7 +11218,7 @@ var Ov = 429e5, kv = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Wg + Av, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + Gg + jv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -11185,7 +11226,7 @@ var Ov = 429e5, kv = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(jv, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Mv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -11202,12 +11243,12 @@ var Ov = 429e5, kv = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(a_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(o_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(jv, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Av, e).catch(() => null);
+		this.schedule(Mv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", jv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -11218,43 +11259,43 @@ var Ov = 429e5, kv = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(a_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(o_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Mv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Nv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Pv = 6e5;
-async function Fv({ signal: e, waiting: t }, n) {
+}, Fv = 6e5;
+async function Iv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Pv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Fv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!i_(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, a_(r)));
+		if (!a_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, o_(r)));
 	}
 	throw new i("cancelled");
 }
-var Iv = class {
+var Lv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Fv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Iv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * p_)), s >= g_(e.size)) return;
-			let o = await t.slice(s * p_, (s + 1) * p_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * m_)), s >= __(e.size)) return;
+			let o = await t.slice(s * m_, (s + 1) * m_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await D_(e, s, o);
-			await Fv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await O_(e, s, o);
+			await Iv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -11262,27 +11303,27 @@ var Iv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Fv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Iv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return O_(e, t, new Uint8Array(r));
+		return k_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Lv = "image/jpeg", Rv = 640, zv = .8, Bv = 50 << 20;
-async function Vv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Bv) return null;
+}, Rv = "image/jpeg", zv = 640, Bv = .8, Vv = 50 << 20;
+async function Hv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Vv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Rv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, zv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Lv,
-				quality: zv
+				type: Rv,
+				quality: Bv
 			})
 		};
 	} catch {
@@ -11291,7 +11332,7 @@ async function Vv(e) {
 		t?.close();
 	}
 }
-function Hv(e) {
+function Uv(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11310,7 +11351,7 @@ function Hv(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var Uv = 3, Wv = 20, Gv = class extends EventTarget {
+var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -11323,25 +11364,25 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await F_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, Uv);) {
+		let n = await I_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, Wv);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await B_(n, {
+			let o = await V_(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Hv(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Uv(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Lv })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Rv })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > Wv && this.cache.delete(a), r;
+		return a && this.cache.size > Gv && this.cache.delete(a), r;
 	}
-}, Kv = class {
+}, qv = class {
 	name;
 	size;
 	host;
@@ -11356,7 +11397,7 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = y_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = b_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11396,10 +11437,10 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > f_) throw new i("file_too_large", `a file has at most ${f_} bytes`);
-		let r = await this.storeFile(e), a = await Vv(this.source);
+		if (this.size > p_) throw new i("file_too_large", `a file has at most ${p_} bytes`);
+		let r = await this.storeFile(e), a = await Hv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...__(a.image.size),
+			...v_(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11414,16 +11455,16 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!r_(e, "upload_missing")) throw e;
+			if (!i_(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = __(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = v_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, qv = "sotto.upload ", Jv = 1728e5, Yv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, Jv = "sotto.upload ", Yv = 1728e5, Xv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Xv = class {
+]), Zv = class {
 	backend;
 	writer;
 	resource;
@@ -11434,15 +11475,15 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(qv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Jv))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Jv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < Yv)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Yv(e) ? S_(i) : null;
+					}, a.sealed), o = i?.source === Xv(e) ? C_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11456,9 +11497,9 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Yv(t)
+					source: Xv(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(qv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(Jv + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11469,29 +11510,29 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(qv + e);
+			localStorage.removeItem(Jv + e);
 		} catch {}
 	}
-}, Zv = 50, Qv = 3e5, $v = class {
+}, Qv = 50, $v = 3e5, ey = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new Gv(t, r.id), this.host = {
+		this.documents = new Kv(t, r.id), this.host = {
 			changed: n,
-			chunks: new Iv(t, r.id),
-			log: new Xv(e, i, Jg(r)),
+			chunks: new Lv(t, r.id),
+			log: new Zv(e, i, Yg(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new Kv(this.host, e);
+		return new qv(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === g_(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === __(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11499,9 +11540,9 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(Qv) }), r = Hv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout($v) }), r = Uv(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Lv });
+		let a = new Blob([n], { type: Rv });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -11512,13 +11553,13 @@ var Uv = 3, Wv = 20, Gv = class extends EventTarget {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Zv && this.previews.delete(n);
+		n && this.previews.size > Qv && this.previews.delete(n);
 	}
-}, ey = 1e4;
-function ty({ authId: e }, t) {
+}, ty = 1e4;
+function ny({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var ny = class {
+var ry = class {
 	services;
 	space;
 	repairMembers;
@@ -11532,14 +11573,14 @@ var ny = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Jg(this.space),
+				resource: Yg(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw r_(e, "stale_epoch") && this.forgetKey(), e;
+				throw i_(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11548,20 +11589,20 @@ var ny = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < ey) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < ty) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(qg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Jg(t)), c = t.domain === qg(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Jg(t)));
+		if (t.peer && ![t.peer, r.account].map(Jg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Yg(t)), c = t.domain === Jg(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Yg(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ty(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ny(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, ry = class {
+}, iy = class {
 	services;
 	space;
 	writer;
@@ -11579,12 +11620,12 @@ var ny = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = qg(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => qg(t) !== e) ?? !1;
+		let e = Jg(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => Jg(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: ty(e, this.space),
+			account: ny(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11606,7 +11647,7 @@ var ny = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !r_(n, e)) throw n;
+			if (!t || !i_(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11614,21 +11655,21 @@ var ny = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== qg(this.services.backend.account);
+		return this.space.domain !== Jg(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) qg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) Jg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(Jg(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(Yg(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
@@ -11642,22 +11683,22 @@ var ny = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => ty(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(Jg(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => ny(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(Yg(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!i_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!a_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let n = (await t.resource(Jg(this.space))).authorizations.find((t) => ty(t, this.space) === e);
+			let n = (await t.resource(Yg(this.space))).authorizations.find((t) => ny(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11665,10 +11706,10 @@ var ny = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && qg(e.account) === this.space.domain);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Jg(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, iy = class {
+}, ay = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11716,7 +11757,7 @@ var ny = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, ay = class {
+}, oy = class {
 	id;
 	resource;
 	members;
@@ -11733,10 +11774,10 @@ var ny = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Jg(t), this.path = `/spaces/${t.id}`, this.writer = new ny(e, t, () => this.members.list()), this.members = new ry(e, t, this.writer), this.files = new $v(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Yg(t), this.path = `/spaces/${t.id}`, this.writer = new ry(e, t, () => this.members.list()), this.members = new iy(e, t, this.writer), this.files = new ey(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === qg(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Jg(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -11757,7 +11798,7 @@ var ny = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new iy((t) => this.history({
+		let t = this.timelines.get(e) ?? new ay((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11778,7 +11819,7 @@ var ny = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		W_(n);
+		G_(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -11800,7 +11841,7 @@ var ny = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(G_(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(K_(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11831,7 +11872,7 @@ var ny = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: v_(n.files)
+			files: y_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11870,7 +11911,7 @@ var ny = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => K_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => q_(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11897,10 +11938,10 @@ var ny = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, oy = (e) => e.map((e) => ({
+}, sy = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), sy = class e {
+})), cy = class e {
 	account;
 	directory;
 	outbox;
@@ -11924,20 +11965,20 @@ var ny = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new o_(e),
+			transport: new s_(e),
 			changed: t
-		}, this.channel = new kv(this.services), this.push = new mv(this.services.transport), this.directory = new d_(this.services), this.outbox = new pv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Nv(e.origin, this.services.transport, {
+		}, this.channel = new Av(this.services), this.push = new hv(this.services.transport), this.directory = new f_(this.services), this.outbox = new mv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Pv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new Qg(this.socket, t);
+		}), this.activity = new $g(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw r_(e, "not_found") ? new i("no_messaging") : e;
+			throw i_(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -11971,7 +12012,7 @@ var ny = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: oy(t)
+			members: sy(t)
 		});
 	}
 	async openDirect(e) {
@@ -11985,11 +12026,11 @@ var ny = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: oy([e])
+			members: sy([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		W_(n);
+		G_(n);
 		let r = Tr();
 		return await this.outbox.add({
 			id: r,
@@ -12000,10 +12041,10 @@ var ny = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Tv(this.channel, this.spaces, e);
+		return Ev(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new uv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new dv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -12044,8 +12085,8 @@ var ny = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!Kg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new ay(this.services, e), r = new dv(n, this.started ? {
+		if (!qg(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new oy(this.services, e), r = new fv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -12082,11 +12123,11 @@ var ny = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), a_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), o_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			r_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			i_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -12103,7 +12144,7 @@ var ny = class {
 			}
 		}
 	}
-}, cy = 4096, ly = class {
+}, ly = 4096, uy = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -12114,7 +12155,7 @@ var ny = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await R_(n, e, t)
+			data: await z_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -12122,7 +12163,7 @@ var ny = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && B_(r, n, t.data);
+		return r && V_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -12130,9 +12171,9 @@ var ny = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= cy && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= ly && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await F_(t)
+			key: await I_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -12142,7 +12183,7 @@ var ny = class {
 			throw t;
 		}
 	}
-}, uy = class {
+}, dy = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -12202,46 +12243,46 @@ var ny = class {
 	}
 };
 // sdk/src/messaging.ts
-async function dy({ server: e, credentials: t, identityFingerprint: n }) {
-	let { origin: r } = new URL(e), i = `sotto ${r}`, a = (e) => (t) => navigator.locks.request(`${i} ${e}`, t), o = (e, t) => fetch(r + String(e), t), s = await Lg(i);
-	n && await fy(s, o, n);
-	let c = new BroadcastChannel(i), l = {
+async function fy({ server: e, credentials: t, secondFactorCode: n, identityFingerprint: r }) {
+	let { origin: i } = new URL(e), a = `sotto ${i}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(i + String(e), t), c = await Lg(a);
+	r && await py(c, s, r);
+	let l = new BroadcastChannel(a), u = {
 		state: kg,
 		device: "",
 		client: null
-	}, u = new Ng({
-		origin: r,
-		vault: s,
+	}, d = new Ng({
+		origin: i,
+		vault: c,
 		deviceName: Ug(navigator.userAgent),
-		fetch: o,
-		alone: a("account"),
-		tell: () => c.postMessage(""),
+		fetch: s,
+		alone: o("account"),
+		tell: () => l.postMessage(""),
 		changed(e) {
-			l.state = e, e.device !== l.device && l.client?.close();
+			u.state = e, e.device !== u.device && u.client?.close();
 		}
 	});
-	if (await u.start(), c.onmessage = () => void u.reload(), await u.check(), !l.state.user) {
-		let { email: e, password: n } = await t();
-		await u.signIn(e, n);
+	if (await d.start(), l.onmessage = () => void d.reload(), await d.check(), !u.state.user) {
+		let { email: e, password: r } = await t();
+		await (n ? new Wg(d.pendingSignIn).signInWithCode(e, r, n) : d.signIn(e, r));
 	}
-	l.device = l.state.device;
-	let d = await py(r, u, s, a("outbox"));
-	l.client = d, addEventListener("online", () => d.reconnect());
-	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void u.active(), { passive: !0 });
-	return d;
+	u.device = u.state.device;
+	let f = await my(i, d, c, o("outbox"));
+	u.client = f, addEventListener("online", () => f.reconnect());
+	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
+	return f;
 }
-async function fy(e, t, n) {
+async function py(e, t, n) {
 	let r = await e.get("trust") ?? await ug(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await lg(r, n));
 }
-async function py(e, t, n, r) {
-	return sy.start({
+async function my(e, t, n, r) {
+	return cy.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new ly(() => t.keys()),
-		outbox: new uy(n, r),
+		keyring: new uy(() => t.keys()),
+		outbox: new dy(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -12251,27 +12292,27 @@ async function py(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function my() {
+function hy() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function hy({ server: e, id: t, key: n, identityFingerprint: r }) {
+async function gy({ server: e, id: t, key: n, identityFingerprint: r }) {
 	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = Bg();
-	r && await fy(o, a, r);
+	r && await py(o, a, r);
 	let s = null, c = new Ng({
 		origin: i,
 		vault: o,
 		deviceName: "",
 		fetch: a,
-		alone: my(),
+		alone: hy(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || s?.close();
 		}
 	});
-	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await py(i, c, o, my()), s;
+	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await my(i, c, o, hy()), s;
 }
-export { i as Failure, _g as Meeting, r as SottoRoom, hy as connectBot, dy as connectMessaging, ng as isBot, gg as join, xv as locateMatches };
+export { i as Failure, _g as Meeting, r as SottoRoom, gy as connectBot, fy as connectMessaging, ng as isBot, gg as join, Sv as locateMatches };

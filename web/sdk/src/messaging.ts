@@ -4,6 +4,7 @@ import { Agent, nobody } from '../../src/account/agent';
 import type { AccountState } from '../../src/account/agent';
 import { keepExpectedRoots } from '../../src/account/issuer';
 import { deviceName } from '../../src/account/name';
+import { SignInService } from '../../src/account/signinservice';
 import { offered } from '../../src/account/trust';
 import { openVault } from '../../src/account/vault';
 import type { Vault } from '../../src/account/vault';
@@ -19,6 +20,8 @@ export interface MessagingOptions {
   server: string;
   /** Called only if this browser has no session. The session is stored for your page's origin. */
   credentials(): Promise<{ email: string; password: string }>;
+  /** Called after `credentials` if the account has a second factor. Resolves to a TOTP code or a recovery code. */
+  secondFactorCode?(): Promise<string>;
   /**
    * The fingerprint of the identity service. Without it, the first sign-in trusts the service that
    * the appliance names, so an appliance that is hostile at that moment can learn the password.
@@ -27,7 +30,7 @@ export interface MessagingOptions {
 }
 
 /** Signs in if necessary, and resolves to a connected client. It closes when the device is signed out. */
-export async function connectMessaging({ server, credentials, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
+export async function connectMessaging({ server, credentials, secondFactorCode, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
   const { origin } = new URL(server);
   const name = `sotto ${origin}`;
   const lock = (purpose: string): Lock => (work) => navigator.locks.request(`${name} ${purpose}`, work) as ReturnType<typeof work>;
@@ -48,7 +51,7 @@ export async function connectMessaging({ server, credentials, identityFingerprin
   await agent.check(); // a stored session may have been revoked
   if (!session.state.user) {
     const { email, password } = await credentials();
-    await agent.signIn(email, password);
+    await (secondFactorCode ? new SignInService(agent.pendingSignIn).signInWithCode(email, password, secondFactorCode) : agent.signIn(email, password));
   }
   session.device = session.state.device;
   const client = await startClient(origin, agent, vault, lock('outbox'));

@@ -11,6 +11,9 @@ import { link } from './corner';
 import { field, focusFirst, form } from './form';
 import type { Field } from './form';
 import type { Page } from './pages';
+import type { SignInProgress } from './pending';
+import { passkeySignIn, secondFactorStep } from './secondstep';
+import { SignIn } from './signin';
 
 const address = (value: string) => field('email', { label: 'account.email', autocomplete: 'username', type: 'email', value });
 
@@ -22,17 +25,34 @@ function page(title: Key, fields: readonly Field[], lead: HTMLElement | null, bo
   return { title, element, shown: () => focusFirst(fields) };
 }
 
+/** Signs in, and shows the second step in the page's card if the account needs one. */
+async function submitPassword(app: App, { element }: Page, email: string, password: string): Promise<void> {
+  showProgress(app, element, await new SignIn(app.account).withPassword(email, password));
+}
+
+/** Shows the second step of a sign-in, if it has one, in place of the content of a card. */
+export function showProgress(app: App, card: HTMLElement, { secondFactor }: SignInProgress): void {
+  const restart = (): void => {
+    const fresh = signInPage(app);
+    card.replaceWith(fresh.element);
+    fresh.shown?.();
+  };
+  if (secondFactor) card.replaceChildren(secondFactorStep(app.account, secondFactor, restart));
+}
+
 export function signInPage(app: App): Page {
   const email = address(preference('email'));
   const password = field('password', { label: 'account.password', autocomplete: 'current-password' });
   const fields = [email, password];
   const { ended } = app.account.state;
-  const run = async () => {
-    await app.account.do.signIn(email.value.trim(), password.value);
+  const run = async (): Promise<void> => {
+    await submitPassword(app, shown, email.value.trim(), password.value);
     remember('email', email.value.trim());
   };
-  return page('account.signIn', fields, ended ? note(`account.ended.${ended}`) : null, form({ fields, submit: 'account.signIn', run }),
+  const methods = h('div', {}, form({ fields, submit: 'account.signIn', run }), passkeySignIn(app.account));
+  const shown = page('account.signIn', fields, ended ? note(`account.ended.${ended}`) : null, methods,
     to(app, '/sign-up', 'account.signUp'), to(app, '/reset-password', 'account.forgot'));
+  return shown;
 }
 
 export function signUpPage(app: App): Page {
@@ -58,7 +78,7 @@ export function signUpPage(app: App): Page {
     if (signUp !== 'open') code.ask(`account.${signUp}`, `account.${signUp}.help`);
   };
   email.input.addEventListener('change', () => void ask().catch(() => {})); // said when the form is sent
-  const run = async () => {
+  const run = async (): Promise<void> => {
     await ask();
     const wanted = !code.element.hidden;
     if (wanted && code.value.trim() === '') {
@@ -67,12 +87,14 @@ export function signUpPage(app: App): Page {
     }
     const who = { email: email.value.trim(), name: name.value.trim(), password: password.value, code: wanted ? code.value.trim() : '' };
     await app.account.do.signUp(who).catch((e: unknown) => {
+      if (failureOf(e).code === 'second_factor_required') return submitPassword(app, shown, who.email, who.password); // the account exists now
       throw failureOf(e).code === 'conflict' ? new Failure('account_exists') : e;
     });
     remember('email', who.email);
   };
   void ask().catch(() => {});
-  return page('account.signUp', fields, null, form({ fields, submit: 'account.signUp.do', run }), to(app, '/sign-in', 'account.have'));
+  const shown = page('account.signUp', fields, null, form({ fields, submit: 'account.signUp.do', run }), to(app, '/sign-in', 'account.have'));
+  return shown;
 }
 
 export function resetPage(app: App): Page {
@@ -80,11 +102,12 @@ export function resetPage(app: App): Page {
   const code = field('code', { label: 'account.reset', autocomplete: 'off' });
   const password = field('new-password', { label: 'account.password.new', autocomplete: 'new-password', help: 'account.password.help' });
   const fields = [email, code, password];
-  const run = async () => {
+  const run = async (): Promise<void> => {
     await app.account.do.resetPassword(email.value.trim(), code.value.trim(), password.value);
-    await app.account.do.signIn(email.value.trim(), password.value);
+    await submitPassword(app, shown, email.value.trim(), password.value);
   };
-  return page('account.reset.title', fields, note('account.reset.text'), form({ fields, submit: 'account.reset.do', run }), to(app, '/sign-in', 'account.signIn'));
+  const shown = page('account.reset.title', fields, note('account.reset.text'), form({ fields, submit: 'account.reset.do', run }), to(app, '/sign-in', 'account.signIn'));
+  return shown;
 }
 
 function note(key: Key): HTMLElement {

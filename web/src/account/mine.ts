@@ -7,6 +7,7 @@ import type { Key, Text } from '../i18n';
 import { h } from '../ui/dom';
 import { icon } from '../ui/icons';
 import { avatar, problemBox } from '../ui/parts';
+import { factorsSection } from './factorsection';
 import { field, form } from './form';
 import type { SignedIn } from './identity';
 import type { Page } from './pages';
@@ -20,7 +21,8 @@ export function mine(app: App): Page {
   const head = h('header', { class: 'mine-head' }, avatar(user.name), h('div', {}, h('h1', {}, raw(user.name)), h('p', { class: 'help' }, raw(user.email))), out);
   const devices = deviceList(app);
   const element = h('div', { class: 'mine' }, head, devices.element,
-    user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), passwordForm(app, devices.load));
+    user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), passwordForm(app, devices.load),
+    section('factor.title', factorsSection(account, () => void devices.load())));
   return { title: 'account.title', element, shown: () => void devices.load() };
 }
 

@@ -1,6 +1,9 @@
 // English interface text. This table defines the keys that every language must provide.
 
+import { factorsEn } from './factors';
+
 export const en = {
+  ...factorsEn,
   'app.name': 'Sotto',
   'app.tagline': 'Video meetings on your own server.',
   'app.lead': 'Talk, see each other and share your screen. No account needed, nothing to install.',

@@ -1,8 +1,10 @@
 // Japanese interface text: polite and concise. Names take さん in sentences about a participant.
 
 import type { Key } from './en';
+import { factorsJa } from './factors';
 
 export const ja: Record<Key, string> = {
+  ...factorsJa,
   'app.name': 'Sotto',
   'app.tagline': 'ビデオ会議を、\n自分のサーバーで。',
   'app.lead': '通話も画面共有もブラウザーだけで。アカウントもインストールも不要です。',

@@ -1,0 +1,58 @@
+// The worker's side of a sign-in with a password, a second factor or a passkey. Pages use SignIn.
+
+import { Failure } from '../api';
+import type { PendingSignIn, SignInProgress } from './pending';
+import type { PasskeyOptions } from './webauthn';
+
+export interface TotpEnrollment {
+  readonly flow: string;
+  /** The key in base32, for manual entry. */
+  readonly secret: string;
+  readonly uri: string;
+  /** The URI as a PNG image in a data URL. */
+  readonly qrCode: string;
+}
+
+/** Has either a code or a WebAuthn credential. `name` names a factor that is being enrolled. */
+export interface FactorResponse { readonly flow: string; readonly code?: string; readonly credential?: object; readonly name?: string }
+
+export class SignInService {
+  private readonly pending: PendingSignIn;
+
+  constructor(pending: PendingSignIn) {
+    this.pending = pending;
+  }
+
+  async submitPassword(email: string, password: string): Promise<SignInProgress> {
+    await this.pending.start();
+    return this.pending.step('/v1/sign-in/password', { email, password, deviceName: this.pending.deviceName }, false);
+  }
+
+  /** Both steps in one call, for the SDK, which runs this service in the page. */
+  async signInWithCode(email: string, password: string, readCode: () => Promise<string>): Promise<void> {
+    const { secondFactor } = await this.submitPassword(email, password);
+    if (secondFactor?.enroll) throw new Failure('second_factor_required');
+    if (secondFactor) await this.submitFactor({ flow: secondFactor.flow, code: await readCode() });
+  }
+
+  async beginPasswordless(origin: string): Promise<PasskeyOptions> {
+    await this.pending.start();
+    return this.pending.post('/v1/sign-in/passkey', { origin, deviceName: this.pending.deviceName });
+  }
+
+  beginPasskey(flow: string, origin: string): Promise<PasskeyOptions> {
+    return this.pending.post('/v1/sign-in/passkey', { flow, origin });
+  }
+
+  beginTotp(flow: string): Promise<TotpEnrollment> {
+    return this.pending.post('/v1/sign-in/totp', { flow });
+  }
+
+  submitFactor(response: FactorResponse): Promise<SignInProgress> {
+    return this.pending.step('/v1/sign-in/factor', response);
+  }
+
+  finish(): Promise<void> {
+    return this.pending.finish();
+  }
+}
