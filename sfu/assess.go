@@ -17,14 +17,16 @@ const assessEvery = 2 * time.Second
 // sent is how a publication fares on its way to the node, received how a track fares in a slot, on its way to the participant. The last
 // figures are kept, because counts are judged by how they grow.
 type sent struct {
-	last  forward.TrackHealth
-	meter quality.Meter
+	latest measurement
+	last   forward.TrackHealth
+	meter  quality.Meter
 }
 
 type received struct {
-	of    *publication
-	last  forward.LegHealth
-	meter quality.Meter
+	of     *publication
+	latest measurement
+	last   forward.LegHealth
+	meter  quality.Meter
 }
 
 // assess looks how everybody fares until the Node closes. The shards only read figures out.
@@ -75,13 +77,16 @@ func (e *endpoint) measure(now int64, scores *scores) {
 			continue
 		}
 		h := p.media.Health(now)
+		_, bytes, _ := p.media.Stats()
 		if p.fares == nil {
-			p.fares = &sent{last: h}
+			p.fares = &sent{last: h, latest: measurement{at: now, bytes: uint32(bytes)}}
 			continue
 		}
+		p.fares.latest.startInterval(now, uint32(bytes))
 		if s, ok := sampleSent(p.source, &p.fares.last, &h); ok {
 			score := s.Score()
 			p.fares.meter.Add(score)
+			p.fares.latest.setSample(s, score)
 			scores.add(p.source.Kind(), ofPublication, score)
 		}
 		p.fares.last = h
@@ -94,12 +99,14 @@ func (e *endpoint) measure(now int64, scores *scores) {
 		}
 		h := s.leg.Health(now)
 		if s.fares == nil || s.fares.of != p {
-			s.fares = &received{of: p, last: h}
+			s.fares = &received{of: p, last: h, latest: measurement{at: now, bytes: s.leg.Stats().Octets}}
 			continue
 		}
+		s.fares.latest.startInterval(now, s.leg.Stats().Octets)
 		if x, ok := sampleReceived(s.kind, &s.fares.last, &h); ok {
 			score := x.Score()
 			s.fares.meter.Add(score)
+			s.fares.latest.setSample(x, score)
 			scores.add(s.kind, inSlot, score)
 		}
 		s.fares.last = h

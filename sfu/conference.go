@@ -355,6 +355,7 @@ type EndpointInfo struct {
 	RoundTripNS int64  // 0: not measured
 	Tracks      []TrackInfo
 	Slots       []SlotInfo
+	Quality     EndpointQuality
 }
 
 // TrackInfo describes a publication.

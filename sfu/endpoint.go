@@ -635,7 +635,7 @@ func (e *endpoint) newSSRC() uint32 {
 
 // info is called on the shard's thread, with the conference's lock held.
 func (e *endpoint) info() EndpointInfo {
-	info := EndpointInfo{Participant: e.id, State: e.state, RoundTripNS: e.peer.RoundTrip(), Cipher: e.sess.Cipher()}
+	info := EndpointInfo{Participant: e.id, State: e.state, RoundTripNS: e.peer.RoundTrip(), Cipher: e.sess.Cipher(), Quality: summarizeQuality(e)}
 	for _, p := range e.own {
 		t := TrackInfo{ID: p.id, Source: p.source, Muted: p.muted}
 		if m := p.media; m != nil {

@@ -22,6 +22,7 @@ type ctlCommand struct {
 	JSON  bool   `help:"Print the API's JSON response."`
 
 	identityCommands
+	installationCommands
 
 	Conferences struct {
 		List  conferencesList  `cmd:"" default:"1" help:"List active meetings."`

@@ -14,16 +14,17 @@ import (
 
 type activityList struct {
 	Kind  string        `help:"Kind of entries: admin, meeting, security or failure (default: all)." enum:"admin,meeting,security,failure," default:""`
-	Actor string        `help:"Only entries of this account ID, or participant ID for a guest." placeholder:"ID"`
+	Actor string        `help:"Only entries of this account ID, admin-token, token:NAME, or participant ID for a guest." placeholder:"ID"`
 	Room  string        `help:"Only entries of this room ID." placeholder:"ROOM"`
 	Since time.Duration `help:"Maximum age of entries, such as 24h (default: all retained entries)." placeholder:"DURATION"`
+	Event string        `help:"Only entries of this event, such as create-admin-token." placeholder:"NAME"`
 	Limit int           `help:"Maximum number of entries, up to 1000." default:"100"`
 }
 
 // Run prints the entries, oldest first.
 func (v activityList) Run(c *ctlCommand, env environment) error {
 	q := url.Values{"limit": {strconv.Itoa(v.Limit)}}
-	for name, value := range map[string]string{"kind": v.Kind, "actor": v.Actor, "room": v.Room} {
+	for name, value := range map[string]string{"kind": v.Kind, "actor": v.Actor, "room": v.Room, "event": v.Event} {
 		if value != "" {
 			q.Set(name, value)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
+	"github.com/sotto-edge/sotto/internal/control/usage"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/ratelimit"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -22,8 +23,10 @@ import (
 )
 
 // activityLog records meeting events, admin API requests, and requests refused by HTTP and TURN.
+// It also owns the usage counters, which are fed by the same events.
 type activityLog struct {
 	*activity.Log
+	usage   *usageCounter
 	version string
 	// running is false in a process that has not yet taken over in an upgrade, or has handed over.
 	running *atomic.Bool
@@ -37,7 +40,8 @@ const (
 )
 
 func newActivityLog(cfg config.Activity, db *store.Store, version string, successor bool, log *slog.Logger, metrics *obs.Metrics) activityLog {
-	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), version, new(atomic.Bool)}
+	counter := &usageCounter{Recorder: usage.New(db, log), starts: map[string]time.Time{}}
+	d := activityLog{activity.New(activity.Config{Store: db, Keep: time.Duration(cfg.KeepDays) * 24 * time.Hour, Log: log}), counter, version, new(atomic.Bool)}
 	if f, ok := log.Handler().(*activity.Failures); ok {
 		f.KeepIn(d.Log)
 	}
@@ -53,7 +57,7 @@ func (d activityLog) close() error {
 	if d.running.Load() {
 		d.Add(activity.Entry{Kind: activity.Admin, Event: "server.stopped", Object: d.version})
 	}
-	return d.Log.Close()
+	return errors.Join(d.usage.Close(), d.Log.Close())
 }
 
 // eventListeners passes each meeting event to all its elements.
@@ -68,6 +72,7 @@ func (all eventListeners) Witness(e signaling.LifeEvent) {
 
 // Witness implements signaling.Witness.
 func (d activityLog) Witness(e signaling.LifeEvent) {
+	d.usage.countMeetingEvent(e)
 	out := activity.Entry{Kind: activity.Meeting, Event: eventNames[e.Type], Room: e.Room, Reason: e.Why, Actor: actorID(e.Who)}
 	switch e.Type {
 	case signaling.MeetingOpened:

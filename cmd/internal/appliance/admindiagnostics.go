@@ -1,9 +1,9 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -78,9 +78,9 @@ func (d *diagnostics) describeNode() adminops.NodeHealth {
 	if problem := certificate.Check(time.Now()); problem != nil && !problem.Fatal {
 		addAlert("certificate_warning", "warning", "certificate", problem.Found, problem.Remedy)
 	}
-	for _, backup := range examineBackups(a.cfg, a.dir) {
-		for _, failure := range slices.DeleteFunc([]string{backup.Why, backup.Doubt}, func(s string) bool { return s == "" }) {
-			addAlert("backup_failed", "warning", backup.Of, backup.To+": "+failure, "correct that error; the backup is retried automatically")
+	for _, backup := range (&backupAdmin{a: a}).ListStatus() {
+		if failure := cmp.Or(backup.Error, backup.VerifyError); failure != "" {
+			addAlert("backup_failed", "warning", backup.Service, backup.Destination+": "+failure, "correct that error; the backup is retried automatically")
 		}
 	}
 	node.Ready = node.Reason == ""

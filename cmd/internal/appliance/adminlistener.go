@@ -128,6 +128,11 @@ func buildAdminConfig(a *appliance, faults *health.Monitor) admin.Config {
 		Sources: adminops.Sources{
 			Installation: func() adminops.Installation { return describeInstallation(a) },
 			Diagnostics:  newDiagnostics(a, faults),
+			Backups:      newBackupAdmin(a),
+			Usage:        newUsageReader(a.meetings.activity.usage, a.meetings.database),
+			Quality: func(ctx context.Context, room string) (adminops.Quality, error) {
+				return sampleQuality(ctx, a.meetings, room)
+			},
 		},
 	}
 	if a.meetings.identity != nil {

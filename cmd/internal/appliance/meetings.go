@@ -60,7 +60,7 @@ type meetings struct {
 	webhooks   *outbox.Outbox // nil: no webhooks
 	service    *signaling.Service
 	activity   activityLog
-	watching   *run.Group      // records TURN refusals; nil: TURN is disabled
+	watching   *run.Group      // records TURN refusals and traffic; nil: TURN is disabled
 	releaser   *memoryReleaser // observes SFU events on their way to signaling
 	store      *store.Store
 	database   *store.Monitor // of the store
@@ -264,6 +264,7 @@ func (m *meetings) startTURN(ctx context.Context, cfg config.Config, cert *tlsce
 	}
 	m.watching = run.NewGroup(context.WithoutCancel(ctx))
 	m.watching.Go("turn refusals", m.activity.recordTURNRefusals(m.relay.server.Stats))
+	m.watching.Go("turn usage", m.activity.usage.countTURNTraffic(m.relay.server.Stats))
 	return nil
 }
 

@@ -38,7 +38,7 @@ func openMessaging(a *appliance) (err error) {
 		return nil
 	}
 	m := &messaging{hub: hub.New()}
-	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub}}
+	service := spaces.Config{Database: a.meetings.database, Publishers: []spaces.Publisher{m.hub, a.meetings.activity.usage}}
 	a.messaging, m.policy = m, newMessagingPolicy(a, &service)
 	if m.content, err = openContentHost(a, &service); err != nil {
 		return err

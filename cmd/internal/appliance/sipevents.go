@@ -25,6 +25,7 @@ func (s sipEvents) receiveEvent(e phonelink.Event) {
 	)
 	switch {
 	case e.Type == sipserver.EventCallEnded && json.Unmarshal(e.Data, &cdr) == nil:
+		s.meetings.activity.usage.countCall(cdr)
 		if cdr.Direction == store.Outbound {
 			entry := activity.Entry{Kind: activity.Meeting, Event: "sip.dialed", Actor: cdr.User, Room: cdr.Room, Object: cdr.ID}
 			if cdr.AnsweredAt.IsZero() {

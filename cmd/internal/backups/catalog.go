@@ -41,15 +41,8 @@ func openCatalog(ctx context.Context, from, service, credentials string) (*catal
 		return nil, err
 	}
 	c := &catalog{service: service, place: destination.WithDeadlines(place, destination.DefaultTimeout)}
-	files, err := c.place.List(ctx)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if c.names, err = listNames(ctx, c.place, service); err != nil {
 		return nil, err
-	}
-	slices.Sort(files) // names sort by time
-	for _, file := range slices.Backward(files) {
-		if n, ok := backup.ParseName(file); ok && n.Of == service && n.String() == file {
-			c.names = append(c.names, n)
-		}
 	}
 	if len(c.names) > 0 {
 		return c, nil

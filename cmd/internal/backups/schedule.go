@@ -81,6 +81,7 @@ func (s Schedule) Start(group *run.Group, target Target, version string, log *sl
 		cfg := regular.Config{
 			Of: target.Name, Source: target.source(version), Place: destination, Where: to, Keys: keys,
 			Dir: datadir.BackupState(target.Dir), Every: s.Every, Full: s.Full, Keep: s.Keep, Log: log,
+			RequestFile: datadir.BackupRequest(target.Dir),
 		}
 		if err := scheduleBlobs(&cfg, target, credentials, log); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminaccess"
 	"github.com/sotto-edge/sotto/internal/control/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
+	"github.com/sotto-edge/sotto/internal/control/usage"
 	"github.com/sotto-edge/sotto/internal/messaging/compliance"
 	"github.com/sotto-edge/sotto/internal/messaging/contacts"
 	"github.com/sotto-edge/sotto/internal/messaging/contentlink"
@@ -68,6 +69,9 @@ func Seed(data string) string { return filepath.Join(data, "seed") }
 // BackupState returns the directory in which a process keeps the state of its scheduled backups.
 func BackupState(data string) string { return filepath.Join(data, "backup") }
 
+// BackupRequest returns the file whose modification asks a process for a backup.
+func BackupRequest(data string) string { return filepath.Join(data, "backup-request") }
+
 // MigratedSuffix is appended to the name of an SQLite database after its move to PostgreSQL.
 const MigratedSuffix = ".migrated"
 
@@ -78,7 +82,7 @@ func CoreStore(data string, cfg config.Config) store.Config {
 		Domains: []*store.Domain{
 			signaling.Domain, activity.Domain, directory.Domain, sharedstate.Domain, spaces.Domain, files.Domain, settings.Domain, retention.Domain, contacts.Domain, outbox.Domain,
 			contentlink.Domain, federation.Domain, index.Domain, push.Domain, compliance.Domain, webhooks.Domain,
-			adminaccess.Domain,
+			adminaccess.Domain, usage.Domain,
 		},
 	}
 }

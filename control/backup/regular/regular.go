@@ -73,6 +73,9 @@ type Config struct {
 	// Supplement, if set, runs after each backup and copies data that is kept outside the archive. Its
 	// error is reported and retried like a failed backup. It must bound its own duration.
 	Supplement func(context.Context) error
+	// RequestFile, if set, names a file whose modification makes Run start a backup ahead of schedule, at
+	// most once a minute. It need not exist or be readable.
+	RequestFile string
 }
 
 // Keeper looks after the backups in one place. It is for one goroutine.
@@ -133,10 +136,22 @@ func Open(cfg Config) (*Keeper, error) {
 
 // Run does what is due until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
-	for {
-		next := k.Step(ctx, time.Now())
+	var poll <-chan time.Time
+	if k.cfg.RequestFile != "" {
+		tick := time.NewTicker(requestPollInterval)
+		defer tick.Stop()
+		poll = tick.C
+	}
+	requests := newRequestWatcher(k.cfg.RequestFile)
+	for due := time.After(0); ; {
 		select {
-		case <-time.After(time.Until(next)):
+		case <-due:
+			due = time.After(time.Until(k.Step(ctx, time.Now())))
+		case <-poll:
+			// Two backups must not share a name, which has whole seconds.
+			if now := time.Now(); now.Unix() != k.status.Tried.Unix() && requests.takeRequest(now) {
+				due = time.After(time.Until(k.runBackup(ctx, now)))
+			}
 		case <-ctx.Done():
 			return nil
 		}
@@ -145,12 +160,16 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 // Step does what is due at a time, and returns when something will be.
 func (k *Keeper) Step(ctx context.Context, now time.Time) (next time.Time) {
-	reading := now                        // with its monotonic part
-	now = now.UTC().Truncate(time.Second) // as in names
-	s := &k.status
-	if next := k.next(); now.Before(next) && !now.Before(s.Tried) { // a clock that was set back is no reason to wait
+	second := now.Truncate(time.Second)
+	if next := k.next(); second.Before(next) && !second.Before(k.status.Tried) { // a clock that was set back is no reason to wait
 		return next
 	}
+	return k.runBackup(ctx, now)
+}
+
+// runBackup makes a backup, and returns when the next one is due.
+func (k *Keeper) runBackup(ctx context.Context, reading time.Time) time.Time {
+	now, s := reading.UTC().Truncate(time.Second), &k.status // as in names; reading keeps its monotonic part
 	retentionTime := k.advanceClock(reading)
 	name, size, err := k.backUp(ctx, now)
 	if ctx.Err() != nil {

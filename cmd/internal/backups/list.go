@@ -1,0 +1,39 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+
+	"github.com/sotto-edge/sotto/control/backup"
+	"github.com/sotto-edge/sotto/internal/control/destination"
+)
+
+// ListBackups returns the scheduled backups of a service in a destination, newest first.
+func (s Schedule) ListBackups(ctx context.Context, to, service string) (names []backup.Name, err error) {
+	credentials, err := s.readCredentials()
+	if err != nil {
+		return nil, err
+	}
+	place, err := openDestination(to, service, credentials)
+	if err != nil {
+		return nil, err
+	}
+	return listNames(ctx, destination.WithDeadlines(place, destination.DefaultTimeout), service)
+}
+
+// listNames returns the backups of a service, newest first.
+func listNames(ctx context.Context, place destination.Place, service string) (names []backup.Name, err error) {
+	files, err := place.List(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	slices.Sort(files) // names sort by time
+	for _, file := range slices.Backward(files) {
+		if n, ok := backup.ParseName(file); ok && n.Of == service && n.String() == file {
+			names = append(names, n)
+		}
+	}
+	return names, nil
+}

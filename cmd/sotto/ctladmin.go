@@ -1,0 +1,129 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/adminops"
+)
+
+// installationCommands administer the installation as a whole.
+type installationCommands struct {
+	AdminTokens struct {
+		List   adminTokensList   `cmd:"" default:"1" help:"List the named admin tokens."`
+		Create adminTokensCreate `cmd:"" help:"Create a named admin token and print it. It cannot be shown again."`
+		Revoke adminTokensRevoke `cmd:"" help:"Revoke a named admin token on all nodes."`
+		Roles  adminTokensRoles  `cmd:"" help:"List the roles and their permissions."`
+	} `cmd:"" help:"Manage named admin tokens, which have roles and expire."`
+	Backups struct {
+		Status backupsStatus `cmd:"" default:"1" help:"Show the last backup of each service and destination."`
+		Create backupsCreate `cmd:"" help:"Start a backup of every service to every destination."`
+	} `cmd:"" help:"Show and start scheduled backups."`
+	Usage usageReport `cmd:"" help:"Show usage and engagement by day."`
+}
+
+type (
+	adminTokensList   struct{}
+	adminTokensRoles  struct{}
+	adminTokensCreate struct {
+		Name     string        `arg:"" help:"Name of the token in the activity log."`
+		Role     []string      `required:"" help:"operator, admin, security, compliance, viewer or integration. Repeatable." placeholder:"ROLE"`
+		Lifetime time.Duration `default:"2160h" help:"Time until the token expires, up to 87600h (ten years)."`
+	}
+	adminTokensRevoke struct {
+		Name string `arg:"" help:"Name of the token."`
+	}
+	backupsStatus struct{}
+	backupsCreate struct{}
+	usageReport   struct {
+		From string `help:"First day, in UTC (default: 29 days before the last)." placeholder:"YYYY-MM-DD"`
+		To   string `help:"Last day, in UTC (default: today)." placeholder:"YYYY-MM-DD"`
+		CSV  bool   `help:"Print CSV."`
+	}
+)
+
+func formatTimeOrNever(t time.Time) string {
+	if t.IsZero() {
+		return "never"
+	}
+	return t.Local().Format(time.DateTime)
+}
+
+// Run lists the tokens.
+func (adminTokensList) Run(c *ctlCommand, env environment) error {
+	var list adminops.AdminTokenList
+	return c.call(env, http.MethodGet, "/admin-tokens", nil, &list, func(w io.Writer) {
+		fmt.Fprintln(w, "NAME\tROLES\tEXPIRES\tLAST USED\tCREATED BY")
+		for _, t := range list.Tokens {
+			expires := formatTimeOrNever(t.ExpiresAt)
+			if t.ExpiresAt.Before(time.Now()) {
+				expires += " (expired)"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", t.Name, strings.Join(t.Roles, ","), expires, formatTimeOrNever(t.LastUsedAt), t.CreatedBy)
+		}
+	})
+}
+
+// Run prints the token alone, so that it can be redirected to a file.
+func (v adminTokensCreate) Run(c *ctlCommand, env environment) error {
+	if v.Lifetime < time.Second {
+		return fmt.Errorf("--lifetime: %s: want at least one second", v.Lifetime)
+	}
+	var created adminops.CreatedAdminToken
+	request := adminops.AdminTokenRequest{Name: v.Name, Roles: v.Role, LifetimeSeconds: int64(v.Lifetime / time.Second)}
+	return c.call(env, http.MethodPost, "/admin-tokens", request, &created, func(w io.Writer) { fmt.Fprintln(w, created.Secret) })
+}
+
+// Run revokes a token.
+func (v adminTokensRevoke) Run(c *ctlCommand, env environment) error {
+	return c.call(env, http.MethodDelete, "/admin-tokens/"+url.PathEscape(v.Name), nil, nil, printLine("revoked"))
+}
+
+// Run lists the roles.
+func (adminTokensRoles) Run(c *ctlCommand, env environment) error {
+	var list adminops.RoleList
+	return c.call(env, http.MethodGet, "/roles", nil, &list, func(w io.Writer) {
+		fmt.Fprintln(w, "ROLE\tPERMISSIONS")
+		for _, role := range list.Roles {
+			fmt.Fprintf(w, "%s\t%s\n", role.Name, strings.Trim(fmt.Sprint(role.Permissions), "[]"))
+		}
+	})
+}
+
+// Run shows the status.
+func (backupsStatus) Run(c *ctlCommand, env environment) error {
+	var list adminops.BackupStatusList
+	return c.call(env, http.MethodGet, "/backups", nil, &list, func(w io.Writer) {
+		fmt.Fprintln(w, "SERVICE\tDESTINATION\tLAST BACKUP\tBYTES\tVERIFIED\tERROR")
+		for _, b := range list.Backups {
+			fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%s\n", b.Service, b.Destination, formatTimeOrNever(b.LastBackupAt), b.Bytes,
+				formatTimeOrNever(b.VerifiedAt), strings.TrimSpace(b.Error+" "+b.VerifyError))
+		}
+	})
+}
+
+// Run requests a backup.
+func (backupsCreate) Run(c *ctlCommand, env environment) error {
+	return c.call(env, http.MethodPost, "/backups", nil, nil, printLine("requested; `sotto ctl backups` shows the result"))
+}
+
+// Run prints the report.
+func (v usageReport) Run(c *ctlCommand, env environment) error {
+	query := "?" + url.Values{"from": {v.From}, "to": {v.To}}.Encode()
+	if v.CSV {
+		c.JSON = true // print the response as it is
+		return c.call(env, http.MethodGet, "/reports/usage.csv"+query, nil, nil, nil)
+	}
+	var report adminops.UsageReport
+	return c.call(env, http.MethodGet, "/reports/usage"+query, nil, &report, func(w io.Writer) {
+		fmt.Fprintln(w, "DATE\tMEETINGS\tMINUTES\tPARTICIPANTS\tMINUTES\tCALLS\tMINUTES\tMESSAGES\tACTIVE USERS\tTURN BYTES")
+		for _, d := range append(report.Days, adminops.UsageDay{Date: "total", Usage: report.Total}) {
+			fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", d.Date, d.Meetings, d.MeetingMinutes, d.Participants, d.ParticipantMinutes,
+				d.Calls, d.CallMinutes, d.Messages, d.ActiveUsers, d.TURNBytes)
+		}
+	})
+}
