@@ -30,6 +30,8 @@ type directorySearch struct {
 func (d directory) register(api huma.API) {
 	member, peers := needs{level: signedIn}, peerDirectory{d}
 	peers.register(api)
+	d.registerCustodians(api)
+	d.registerUserGroups(api)
 	huma.Register(api, operation("search-directory", http.MethodGet, "/v1/directory", "Find active accounts of your organisation", member, 200),
 		func(ctx context.Context, in *directorySearch) (*body[wire.Directory], error) {
 			return give(peers.searchEverywhere(ctx, who(ctx).account.organisation, in.Search, in.Limit))

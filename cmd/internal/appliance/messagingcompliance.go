@@ -47,9 +47,13 @@ func registerCompliance(a *appliance, m *messaging, editor spaces.Spaces, journa
 		func(ctx context.Context, officer string, in *struct {
 			api.Paged
 			After string `query:"after" pattern:"^[A-Za-z0-9]{0,32}$" doc:"ID of the last alert on the previous page."`
+			Order string `query:"order" enum:"oldest,newest" default:"oldest"`
 		},
 		) (*api.Body[wire.Alerts], error) {
 			return runAsComplianceOfficer(ctx, log, "list-alerts", "", func() (wire.Alerts, error) {
+				if in.Order == "newest" {
+					return alerts.ListNewest(ctx, wire.DomainOf(officer), in.After, in.Limit)
+				}
 				return alerts.List(ctx, wire.DomainOf(officer), in.After, in.Limit)
 			})
 		})

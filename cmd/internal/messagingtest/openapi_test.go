@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -14,13 +16,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/messaging-openapi.json")
+var update = flag.Bool("update", false, "rewrite docs/messaging*-openapi.json")
 
 func TestOpenAPIDocument(t *testing.T) {
 	t.Parallel()
-	const golden = "../../../docs/messaging-openapi.json"
 	lab := startLab(t, "")
-	response := must((&http.Client{Transport: lab.Transport}).Get(lab.URL + wire.BasePath + "/openapi.json"))(t)
+	client := &http.Client{Transport: lab.Transport}
+	compareDocument(t, "messaging", must(client.Get(lab.URL+wire.BasePath+"/openapi.json"))(t))
+	request := must(http.NewRequestWithContext(t.Context(), http.MethodGet, lab.AdminURL+"/admin/v1/messaging/openapi.json", nil))(t)
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(must(os.ReadFile(filepath.Join(lab.DataDir, "admin", "token")))(t))))
+	compareDocument(t, "messaging-admin", must(client.Do(request))(t))
+}
+
+func compareDocument(t *testing.T, name string, response *http.Response) {
+	t.Helper()
+	golden := "../../../docs/" + name + "-openapi.json"
 	defer response.Body.Close()
 	got := must(io.ReadAll(response.Body))(t)
 	if *update {

@@ -1,6 +1,7 @@
 package compliance
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,6 +24,7 @@ const (
 var (
 	getAlert      = Domain.Query(`SELECT ` + alertColumns + ` FROM msg_alert` + whereAlert)
 	listAlerts    = Domain.Query(`SELECT ` + alertColumns + ` FROM msg_alert WHERE domain = ? AND id > ? ORDER BY id LIMIT ?`)
+	newestAlerts  = Domain.Query(`SELECT ` + alertColumns + ` FROM msg_alert WHERE domain = ? AND id < ? ORDER BY id DESC LIMIT ?`)
 	insertAlert   = Domain.Query(`INSERT INTO msg_alert (domain, ` + alertColumns + `) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, FALSE)`)
 	markAnnounced = Domain.Query(`UPDATE msg_alert SET announced = TRUE` + whereAlert)
 	pruneAlerts   = Domain.Query(`DELETE FROM msg_alert WHERE domain = ? AND id < ?`)
@@ -135,9 +137,19 @@ func enforceVerdict(e spaces.Editor, v wire.Alert) (wire.Alert, error) {
 }
 
 // List returns the alerts of an organization whose IDs follow the given one.
-func (a *Alerts) List(ctx context.Context, domain, after string, limit int) (page wire.Alerts, err error) {
+func (a *Alerts) List(ctx context.Context, domain, after string, limit int) (wire.Alerts, error) {
+	return a.readPage(ctx, listAlerts, domain, after, limit)
+}
+
+// ListNewest is List in reverse order.
+func (a *Alerts) ListNewest(ctx context.Context, domain, before string, limit int) (wire.Alerts, error) {
+	const afterAllIDs = "zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz"
+	return a.readPage(ctx, newestAlerts, domain, cmp.Or(before, afterAllIDs), limit)
+}
+
+func (a *Alerts) readPage(ctx context.Context, query store.Query, domain, cursor string, limit int) (page wire.Alerts, err error) {
 	err = a.Database.View(ctx, func(tx *store.Tx) error {
-		found, err := store.All(tx, listAlerts, []any{domain, after, limit + 1}, scanAlert)
+		found, err := store.All(tx, query, []any{domain, cursor, limit + 1}, scanAlert)
 		page = wire.Alerts{Alerts: []wire.Alert{}, More: len(found) > limit}
 		for _, stored := range found[:min(limit, len(found))] {
 			page.Alerts = append(page.Alerts, stored.Alert)
