@@ -26,6 +26,7 @@ type appsCommand struct {
 	SecretFile    string `required:"" help:"File with your password, or with the key of the bot; - is standard input." placeholder:"FILE"`
 	ServerRoots   string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
 	IdentityRoots string `type:"existingfile" help:"Certificate (PEM) of the identity service (default: the one that the appliance presents)." placeholder:"FILE"`
+	secondFactorFlags
 
 	List      appsList      `cmd:"" help:"List your bots, the organization's integrations, and your approvals."`
 	CreateBot appsCreateBot `cmd:"" help:"Create a bot that you own, and print its ID."`
@@ -68,7 +69,7 @@ func (c *appsCommand) buildConfig(env environment) (cfg messaging.Config, err er
 		return cfg, err
 	}
 	cfg.SignIn = func(ctx context.Context, account *identity.Client) error {
-		_, err := account.SignIn(ctx, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"})
+		_, err := account.SignInWithCode(ctx, wire.SignIn{Email: c.User, Password: strings.TrimRight(string(secret), "\r\n"), DeviceName: "sotto apps"}, c.readCode)
 		return err
 	}
 	return cfg, err

@@ -42,6 +42,7 @@ type officerFlags struct {
 	PasswordFile  string `required:"" help:"File with the account's password." placeholder:"FILE"`
 	ServerRoots   string `type:"existingfile" help:"CA certificates (PEM) trusted for the appliance (default: the system's)." placeholder:"FILE"`
 	IdentityRoots string `type:"existingfile" help:"CA certificates (PEM) trusted for the identity service (default: those that the appliance presents)." placeholder:"FILE"`
+	secondFactorFlags
 }
 
 func (f officerFlags) newClientConfig() (cfg messaging.Config, err error) {
@@ -60,7 +61,7 @@ func (f officerFlags) newClientConfig() (cfg messaging.Config, err error) {
 	}
 	cfg = messaging.Config{URL: f.Server, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust}}
 	cfg.SignIn = func(ctx context.Context, c *identity.Client) error {
-		_, err := c.SignIn(ctx, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"})
+		_, err := c.SignInWithCode(ctx, wire.SignIn{Email: f.Email, Password: strings.TrimRight(string(password), "\r\n"), DeviceName: "sotto compliance"}, f.readCode)
 		return err
 	}
 	if f.IdentityRoots != "" {

@@ -35,6 +35,7 @@ type identityCommands struct {
 		Reset   usersReset   `cmd:"" help:"Issue a password reset code."`
 	} `cmd:"" help:"Manage accounts."`
 	Groups       groupCommands       `cmd:"" help:"Manage groups of accounts, which policies can name."`
+	Factors      factorCommands      `cmd:"" help:"Manage second factors: authenticator apps and passkeys."`
 	Bots         botCommands         `cmd:"" help:"Manage bots."`
 	Integrations integrationCommands `cmd:"" help:"Manage integrations, which act for users through the API gateway."`
 	Devices      struct {

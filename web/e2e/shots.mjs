@@ -179,7 +179,7 @@ export const shots = {
   },
   reset: account('/reset-password'),
   wrong: {
-    ...account('/sign-in', { refused: { signIn: 'unauthorized' } }),
+    ...account('/sign-in', { refused: { submitPassword: 'unauthorized' } }),
     async act(page) {
       await page.fill('#email', mio.email)
       await page.fill('#password', 'six quiet geese at noon')
@@ -187,8 +187,21 @@ export const shots = {
       await page.waitForSelector('.problem:not([hidden])')
     },
   },
+  secondFactor: {
+    ...account('/sign-in', { answers: { submitPassword: { secondFactor: { flow: 'f', enroll: false, methods: ['totp', 'passkey', 'recovery'] } } } }),
+    async act(page) {
+      await page.fill('#email', mio.email)
+      await page.fill('#password', 'seven quiet geese at noon')
+      await page.press('#password', 'Enter')
+      await page.waitForSelector('#totp-code')
+    },
+  },
   account: account('/account', {
     user: mio, answers: {
+      callIdentity: {
+        factors: [{ id: 'f1', kind: 'totp', name: '', created: ago(300), used: ago(2) }, { id: 'f2', kind: 'passkey', name: 'Safari · iPhone', host: 'meet.example.org', created: ago(90) }],
+        recoveryCodes: 9, required: false, hasPassword: true,
+      },
       devices: [{ id: 'd1', name: 'Chrome · Linux', created: ago(300), seen: ago(0), current: true }, { id: 'd2', name: 'Safari · iPhone', created: ago(90), seen: ago(2), current: false },
         { id: 'd3', name: '', created: ago(900), seen: ago(600), current: false }],
     },

@@ -44,7 +44,7 @@ func ListSharedPatterns() []string {
 // ListIdentityResources returns the resources below Prefix that the identity service authorizes and
 // audits. No admin token opens them.
 func ListIdentityResources() []string {
-	return []string{"organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys", "bots", "bot-policy", "integrations", "approvals", "features", "wipes", "signed-in-devices"}
+	return []string{"organisations", "users", "groups", "devices", "me", "invitations", "policies", "audit", "signing-keys", "bots", "bot-policy", "second-factor-policy", "integrations", "approvals", "features", "wipes", "signed-in-devices"}
 }
 
 // KMSResource is the resource below Prefix that the KMS authorizes and audits.

@@ -12,6 +12,7 @@ import (
 	"crypto/subtle"
 	"encoding/base32"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -34,6 +35,16 @@ func NewKey() Key {
 	key := make(Key, sha1.Size)
 	_, _ = rand.Read(key) // never fails
 	return key
+}
+
+// ParseKey reads a key in base32. It ignores case, padding, white space and a byte order mark.
+func ParseKey(text string) (Key, error) {
+	compact := strings.Trim(strings.Join(strings.Fields(strings.ToUpper(text)), ""), "=\ufeff")
+	key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(compact)
+	if err != nil || len(key) == 0 {
+		return nil, errors.New("totp: the key is not in base32")
+	}
+	return key, nil
 }
 
 // Base32 returns the key as users type it into an app.

@@ -40,3 +40,16 @@ func TestURI(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+func TestParseKey(t *testing.T) {
+	for _, text := range []string{rfcKey.Base32(), "\ufeffgezd gnbv gy3t qojq gezd gnbv gy3t qojq\r\n"} {
+		if key, err := ParseKey(text); err != nil || string(key) != string(rfcKey) {
+			t.Errorf("%q: %q, %v", text, key, err)
+		}
+	}
+	for _, text := range []string{"", "\n", "otpauth://totp/x", "123456"} {
+		if _, err := ParseKey(text); err == nil {
+			t.Errorf("accepted %q", text)
+		}
+	}
+}

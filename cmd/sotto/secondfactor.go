@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/sotto-edge/sotto/internal/control/identity/totp"
+)
+
+// secondFactorFlags are those of commands that sign in with a password.
+type secondFactorFlags struct {
+	Code        string `xor:"second-factor" help:"TOTP code or recovery code, if the account has a second factor."`
+	TOTPKeyFile string `xor:"second-factor" name:"totp-key-file" help:"File with the account's TOTP key in base32, for unattended use." placeholder:"FILE"`
+}
+
+func (f secondFactorFlags) readCode(context.Context) (string, error) {
+	if f.Code != "" {
+		return f.Code, nil
+	}
+	if f.TOTPKeyFile == "" {
+		return "", errors.New("the account has a second factor: add --code or --totp-key-file")
+	}
+	text, err := os.ReadFile(f.TOTPKeyFile)
+	if err != nil {
+		return "", err
+	}
+	key, err := totp.ParseKey(string(text))
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", f.TOTPKeyFile, err)
+	}
+	return key.Code(time.Now()), nil
+}
