@@ -10061,13 +10061,16 @@ var Og = class {
 			once: !0
 		});
 	}
-	async invite(e) {
-		let { code: t } = await this.authorized("POST", "/v1/invitations", { email: e }), { domain: n, roots: r } = await this.learn(), i = (await Pg(r)).join(".");
+	async invite(e, t = []) {
+		let { code: n } = await this.authorized("POST", "/v1/invitations", {
+			email: e,
+			...t.length > 0 ? { roles: t } : {}
+		}), { domain: r, roots: i } = await this.learn(), a = (await Pg(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
-			code: t,
-			domain: n,
-			root: i
+			code: n,
+			domain: r,
+			root: a
 		}).toString()}`;
 	}
 	async invited(e, t) {

@@ -183,8 +183,8 @@ export class Agent {
   }
 
   /** For administrators: the path of a link by which somebody can sign up. What stands behind its # no server gets to see. */
-  async invite(email: string): Promise<string> {
-    const { code } = await this.authorized<{ code: string }>('POST', '/v1/invitations', { email });
+  async invite(email: string, roles: readonly string[] = []): Promise<string> {
+    const { code } = await this.authorized<{ code: string }>('POST', '/v1/invitations', { email, ...(roles.length > 0 ? { roles } : {}) });
     const { domain, roots } = await this.learn();
     const root = (await prints(roots)).join('.');
     return `/sign-up#${new URLSearchParams({ email, code, domain, root }).toString()}`;

@@ -9,6 +9,9 @@ import { ServiceChannel } from '../../messaging/servicechannel';
 import type { Services } from '../../messaging/services';
 import { readCloudToken } from '../accounts/token';
 
+/** The HTML pattern of a matter's reference. */
+export const labelPattern = '[A-Za-z0-9][A-Za-z0-9._\\-]{0,63}';
+
 export interface DiscoveryQuery {
   matter?: string;
   text?: string;

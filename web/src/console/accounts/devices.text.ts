@@ -1,0 +1,27 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Devices', 'デバイス'],
+  description: ['Each browser or application in which a user is signed in counts as a device.', 'ユーザーがサインインしているブラウザーやアプリケーションを、それぞれ 1 台のデバイスとして表示します。'],
+  signedIn: ['Signed in', 'サインイン中'],
+  signedInAt: ['Signed in', 'サインイン日時'],
+  empty: ['No signed-in devices', 'サインイン中のデバイスはありません'],
+  thisDevice: ['This browser', 'このブラウザー'],
+  signOut: ['Sign out', 'サインアウト'],
+  signOutAll: ['Sign out all', 'すべてサインアウト'],
+  signOutTitle: ['Sign out {name}?', '{name} をサインアウトしますか？'],
+  signOutAllTitle: ['Sign out all devices of {name}?', '{name} のすべてのデバイスをサインアウトしますか？'],
+  signOutMessage: ['Access ends at once. The user can sign in again.', 'アクセスは直ちに無効になります。ユーザーは再びサインインできます。'],
+  wipes: ['Remote wipes', 'リモートワイプ'],
+  noWipes: ['No remote wipes', 'リモートワイプの履歴はありません'],
+  wipe: ['Wipe', 'ワイプ'],
+  wipeAll: ['Wipe all', 'すべてワイプ'],
+  wipeTitle: ['Wipe {name}?', '{name} をワイプしますか？'],
+  wipeAllTitle: ['Wipe all devices of {name}?', '{name} のすべてのデバイスをワイプしますか？'],
+  wipeMessage: ['The device is signed out now, and erases what Sotto has stored on it when it next connects. Downloaded files are not erased.', 'デバイスは直ちにサインアウトされ、次に接続したときに Sotto の保存データを消去します。ダウンロード済みのファイルは消去されません。'],
+  wipeRequested: ['Wipe requested', 'ワイプを要求しました'],
+  requested: ['Requested', '要求日時'],
+  completed: ['Confirmed by the device', '完了日時'],
+  'state.pending': ['Pending', '保留中'],
+  'state.completed': ['Completed', '完了'],
+});

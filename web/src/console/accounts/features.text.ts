@@ -1,0 +1,25 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Features', '機能'],
+  'description.organization': ['The defaults for all users. A group or a user can override them.', 'すべてのユーザーの既定値です。グループやユーザーごとに変更できます。'],
+  'description.group': ['These override the defaults of the organization. If a user’s groups disagree, Off wins.', '組織の既定値より優先されます。所属するグループ間で設定が異なる場合は、オフが優先されます。'],
+  'description.user': ['These override the settings of the user’s groups and of the organization.', '所属するグループや組織の設定より優先されます。'],
+  on: ['On', 'オン'],
+  off: ['Off', 'オフ'],
+  inherit: ['Inherit', '継承'],
+  inheritOn: ['Inherit (on)', '継承（オン）'],
+  inheritOff: ['Inherit (off)', '継承（オフ）'],
+  'feature.meetings': ['Meetings', '会議'],
+  'feature.recording': ['Recording', '録画'],
+  'feature.telephone': ['Telephone', '電話'],
+  'feature.messaging': ['Messaging', 'メッセージ'],
+  'feature.files': ['Files', 'ファイル'],
+  'feature.bots': ['Bots and integrations', 'ボットと連携アプリ'],
+  'help.meetings': ['Create and schedule meetings.', '会議の作成と予約'],
+  'help.recording': ['Start a recording.', '録画の開始'],
+  'help.telephone': ['Call telephone numbers from a meeting.', '会議からの電話発信'],
+  'help.messaging': ['Read and send messages.', 'メッセージの送受信'],
+  'help.files': ['Upload and download files.', 'ファイルのアップロードとダウンロード'],
+  'help.bots': ['Create bots, and register and approve integrations.', 'ボットの作成、連携アプリの登録と承認'],
+});

@@ -1,0 +1,50 @@
+import type { VNode } from 'preact';
+import type { Identity } from '../api/schema';
+import { account } from '../session';
+import { Button, DataTable, FormDialog, Loaded, TextField, api, confirmAction, formatDateTime, openDialog, showSecret, useForm, useQuery } from '../ui';
+import { readClientOrigin } from './names';
+import { RoleBadges } from './parts';
+import { RolesField } from './roles';
+import { shared } from './shared.text';
+import { t } from './users.text';
+
+function InviteDialog(): VNode {
+  const form = useForm({ email: '', roles: ['member'] as readonly string[] });
+  const submit = async (): Promise<void> => {
+    const { email, roles } = form.values;
+    const origin = await readClientOrigin();
+    showSecret(t('invitationLink'), origin + await account.do.invite(email.trim(), roles), t('invitationHelp', { email }));
+  };
+  return (
+    <FormDialog title={t('invite')} submitLabel={t('createInvitation')} onSubmit={submit}>
+      <TextField label={shared('email')} type="email" required {...form.bind('email')} />
+      <RolesField {...form.bind('roles')} />
+    </FormDialog>
+  );
+}
+
+export function InviteButton(): VNode {
+  return <Button variant="primary" action="invite" onClick={() => openDialog(<InviteDialog />)}>{t('invite')}</Button>;
+}
+
+function revoke({ id, email }: Identity['Invitation']): void {
+  confirmAction({
+    title: t('revokeTitle'), message: t('revokeMessage', { email }), label: t('revoke'),
+    run: () => api.delete('/v1/invitations/{invitation}', { path: { invitation: id } }),
+  });
+}
+
+export function Invitations(): VNode {
+  const query = useQuery(() => api.get('/v1/invitations'));
+  return (
+    <Loaded query={query}>{({ invitations }) => (
+      <DataTable label={t('invitations')} rows={invitations} rowKey={(row) => row.id} searchText={(row) => row.email} empty={t('noInvitations')}
+        columns={[
+          { header: shared('email'), cell: (row) => row.email },
+          { header: shared('roles'), cell: (row) => <RoleBadges roles={row.roles} /> },
+          { header: t('expires'), kind: 'nowrap', cell: (row) => formatDateTime(row.expires) },
+        ]}
+        actions={(row) => <Button small variant="danger" action="revoke" onClick={() => revoke(row)}>{t('revoke')}</Button>} />
+    )}</Loaded>
+  );
+}

@@ -1,0 +1,143 @@
+// The page of one account.
+
+import type { VNode } from 'preact';
+import type { Identity } from '../api/schema';
+import { account } from '../session';
+import {
+  Button, Card, DataTable, Details, FormDialog, Loaded, PageHeader, PagedTable, TextField, api, common, confirmAction, formatDateTime, navigate, openDialog,
+  pageLink, showSecret, useForm, useQuery,
+} from '../ui';
+import { DeviceActions, confirmWipe } from './deviceactions';
+import { t as devices } from './devices.text';
+import { FeatureCard } from './features';
+import { groupChoices, isAdministrator, readClientOrigin, toPage } from './names';
+import { RoleBadges, StateBadge, announceSaved } from './parts';
+import { Picker } from './picker';
+import { RolesField } from './roles';
+import { shared } from './shared.text';
+import { SignInMethods } from './usersignin';
+import { t } from './users.text';
+
+type User = Identity['User'];
+
+const isSelf = ({ id }: User): boolean => id === account.state.user?.id;
+const isBot = ({ id }: User): boolean => id.startsWith('b_');
+
+function EditDialog({ user }: { user: User }): VNode {
+  const form = useForm({ name: user.name, roles: user.roles });
+  const { name, roles } = form.values;
+  // Only what has changed is sent, so a stale page cannot undo another administrator's change.
+  const body = { ...(name === user.name ? {} : { name }), ...(roles === user.roles ? {} : { roles }) };
+  return (
+    <FormDialog title={t('editTitle')} onSubmit={() => announceSaved(api.put('/v1/users/{user}', { path: { user: user.id }, body }))}>
+      <TextField label={common('name')} required maxLength={64} disabled={!isAdministrator()} {...form.bind('name')} />
+      {isSelf(user) ? <p class="help">{t('ownRoles')}</p> : !isBot(user) && <RolesField {...form.bind('roles')} />}
+    </FormDialog>
+  );
+}
+
+function setState({ id }: User, state: User['state']): Promise<unknown> {
+  return api.put('/v1/users/{user}', { path: { user: id }, body: { state } });
+}
+
+function disableUser(user: User): void {
+  confirmAction({ title: t('disableTitle', { name: user.name }), message: t('disableMessage'), label: t('disable'), run: () => setState(user, 'disabled') });
+}
+
+function deleteUser({ id, name }: User): void {
+  confirmAction({
+    title: t('deleteTitle', { name }), message: t('deleteMessage'), label: common('delete'), done: t('deleted'),
+    run: () => api.delete('/v1/users/{user}', { path: { user: id } }).then(() => navigate('users')),
+  });
+}
+
+function resetPassword({ id, name }: User): void {
+  confirmAction({
+    title: t('resetTitle', { name }), message: t('resetMessage'), label: t('createCode'), danger: false,
+    async run() {
+      const url = `${await readClientOrigin()}/reset-password`;
+      const { code, expires } = await api.post('/v1/users/{user}/reset', { path: { user: id } });
+      showSecret(t('resetCode'), code, t('resetHelp', { url, expires: formatDateTime(expires) }));
+    },
+  });
+}
+
+function AddToGroupsDialog({ user }: { user: User }): VNode {
+  const form = useForm({ groups: [] as readonly string[] });
+  const submit = async (): Promise<void> => {
+    for (const group of form.values.groups) await api.put('/v1/groups/{group}/members/{user}', { path: { group, user: user.id } });
+  };
+  return <FormDialog title={t('addToGroups')} submitLabel={common('add')} onSubmit={submit}><Picker label={shared('groups')} required source={groupChoices} {...form.bind('groups')} /></FormDialog>;
+}
+
+function Groups({ user }: { user: User }): VNode {
+  const path = { user: user.id };
+  return (
+    <Card title={shared('groups')} actions={isAdministrator() && <Button small action="add-to-groups" onClick={() => openDialog(<AddToGroupsDialog user={user} />)}>{t('addToGroups')}</Button>}>
+      <PagedTable label={shared('groups')} pageSize={10} empty={t('noGroups')}
+        load={async ({ cursor, limit }) => toPage((await api.get('/v1/users/{user}/groups', { path, query: { after: cursor, limit: limit + 1 } })).groups, limit, (row) => row.name)}
+        rowKey={(row) => row.id}
+        columns={[{ header: common('name'), cell: (row) => <a href={pageLink('groups', row.id)}>{row.name}</a> }]}
+        actions={(row) => isAdministrator() && (
+          <Button small action="leave-group" onClick={() => api.delete('/v1/groups/{group}/members/{user}', { path: { ...path, group: row.id } })}>{shared('removeMember')}</Button>
+        )} />
+    </Card>
+  );
+}
+
+function Devices({ user }: { user: User }): VNode {
+  const path = { user: user.id };
+  const query = useQuery(() => api.get('/v1/users/{user}/devices', { path }), [user.id]);
+  const signOutAll = (): void => confirmAction({
+    title: devices('signOutAllTitle', { name: user.name }), message: devices('signOutMessage'), label: devices('signOut'), run: () => api.delete('/v1/users/{user}/devices', { path }),
+  });
+  return (
+    <Card title={devices('title')} actions={(
+      <>
+        {Boolean(query.data?.devices.length) && <Button small action="sign-out-all" onClick={signOutAll}>{devices('signOutAll')}</Button>}
+        <Button small variant="danger" action="wipe-all" onClick={() => confirmWipe(user.id, user.name)}>{devices('wipeAll')}</Button>
+      </>
+    )}>
+      <Loaded query={query}>{(data) => (
+        <DataTable label={devices('title')} rows={data.devices} pageSize={10} rowKey={(row) => row.id} empty={devices('empty')}
+          columns={[
+            { header: shared('device'), cell: (row) => row.name || row.id },
+            { header: devices('signedInAt'), kind: 'nowrap', cell: (row) => formatDateTime(row.created) },
+            { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
+          ]}
+          actions={(row) => <DeviceActions user={user.id} device={row} />} />
+      )}</Loaded>
+    </Card>
+  );
+}
+
+function Profile({ user }: { user: User }): VNode {
+  return (
+    <>
+      <PageHeader title={user.name} description={user.email} back={{ href: pageLink('users'), label: t('title') }}>
+        <Button action="edit" onClick={() => openDialog(<EditDialog user={user} />)}>{common('edit')}</Button>
+        {isAdministrator() && !isBot(user) && <Button action="reset-password" onClick={() => resetPassword(user)}>{t('resetPassword')}</Button>}
+        {!isSelf(user) && (user.state === 'active'
+          ? <Button action="disable" onClick={() => disableUser(user)}>{t('disable')}</Button>
+          : <Button action="enable" onClick={() => setState(user, 'active')}>{t('enable')}</Button>)}
+        {isAdministrator() && !isSelf(user) && <Button variant="danger" action="delete" onClick={() => deleteUser(user)}>{common('delete')}</Button>}
+      </PageHeader>
+      <div class="columns">
+        <Card title={t('account')}>
+          <Details items={[
+            [common('status'), <StateBadge state={user.state} />], [shared('roles'), <RoleBadges roles={isBot(user) ? ['bot'] : user.roles} />], [shared('id'), <code>{user.id}</code>],
+            [shared('created'), formatDateTime(user.created)], [shared('lastActive'), formatDateTime(user.seen)],
+          ]} />
+        </Card>
+        {!isBot(user) && <Groups user={user} />}
+      </div>
+      <Devices user={user} />
+      {!isBot(user) && <><SignInMethods user={user} /><FeatureCard scope="user" id={user.id} /></>}
+    </>
+  );
+}
+
+export function UserDetails({ id }: { id: string }): VNode {
+  const query = useQuery(() => api.get('/v1/users/{user}', { path: { user: id } }), [id]);
+  return <Loaded query={query}>{(user) => <Profile user={user} />}</Loaded>;
+}

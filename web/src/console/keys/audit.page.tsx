@@ -1,0 +1,78 @@
+import type { VNode } from 'preact';
+import { lookUpNames } from '../accounts/names';
+import { NameCell, OutcomeBadge } from '../accounts/parts';
+import { shared } from '../accounts/shared.text';
+import { account } from '../session';
+import {
+  Button, CopyValue, Details, Dialog, Notice, PageHeader, PagedTable, SelectField, accountRoles, common, definePage, formatDateTime, formatNumber, openDialog, useForm,
+} from '../ui';
+import type { PageRequest } from '../ui';
+import { t } from './audit.text';
+import { runCommand } from './commands';
+import type { AuditRecord } from './commands';
+
+type Row = AuditRecord & { actorName?: string };
+
+const eventPrefixes = ['key.release', 'disclosure', 'consent', 'service', 'officer', 'deletion', 'session'] as const;
+const auditors = accountRoles({ write: ['security', 'compliance', 'operator'] });
+/** A request scans a bounded number of records. After this many empty ones, the user continues with Next. */
+const maxEmptyRequests = 10;
+
+async function verifyLog(): Promise<void> {
+  const { records, head, problems } = await runCommand(account, 'verify-audit', {});
+  openDialog(
+    <Dialog title={t('verify')}>
+      <Notice tone={problems.length > 0 ? 'danger' : 'good'} title={t(problems.length > 0 ? 'modified' : 'intact', { count: formatNumber(records) })}>
+        {problems.map((problem) => <p key={problem} lang="en">{problem}</p>)}
+      </Notice>
+      <p>{t('anchorHelp')}</p>
+      <CopyValue value={head} />
+    </Dialog>,
+  );
+}
+
+function showRecord(row: Row): void {
+  const fields = [[shared('actor'), row.actor], [t('client'), row.client], [t('service'), row.service], [t('via'), row.via], [shared('object'), row.object], [t('resource'), row.resource], [shared('details'), row.reason]] as const;
+  openDialog(
+    <Dialog wide title={`${row.event} #${row.row}`}>
+      <Details items={[[shared('time'), formatDateTime(row.time)], [shared('outcome'), <OutcomeBadge outcome={row.outcome} />], ...fields.map(([label, value]) => Boolean(value) && [label, <code>{value}</code>] as const)]} />
+    </Dialog>,
+  );
+}
+
+function KeyAudit(): VNode {
+  const filter = useForm({ event: '', outcome: '' });
+  const load = async ({ search, cursor, limit }: PageRequest): Promise<{ rows: Row[]; next: string }> => {
+    let [records, before, requests] = [[] as AuditRecord[], Number(cursor), 0];
+    do {
+      ({ records, next: before = 0 } = await runCommand(account, 'list-audit', { ...filter.values, actor: search, before, limit }));
+    } while (records.length === 0 && before > 0 && ++requests < maxEmptyRequests);
+    const names = await lookUpNames(records.map((record) => record.actor));
+    return { rows: records.map((record) => ({ ...record, actorName: names.get(record.actor ?? '')?.label })), next: before > 0 ? String(before) : '' };
+  };
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')}><Button action="verify" onClick={verifyLog}>{t('verify')}</Button></PageHeader>
+      <PagedTable label={t('title')} load={load} dependencies={[filter.values]} searchLabel={t('searchActor')} pageSize={25} rowKey={(row) => String(row.row)} empty={t('empty')}
+        filters={(
+          <>
+            <SelectField label={shared('event')} options={[['', common('all')], ...eventPrefixes.map((prefix) => [prefix, t(`event.${prefix}`)] as const)]} {...filter.bind('event')} />
+            <SelectField label={shared('outcome')} options={[['', common('all')], ['done', shared('outcome.done')], ['refused', shared('outcome.refused')]]} {...filter.bind('outcome')} />
+          </>
+        )}
+        columns={[
+          { header: shared('time'), kind: 'nowrap', cell: (row) => formatDateTime(row.time) },
+          { header: shared('event'), kind: 'code', cell: (row) => row.event },
+          { header: shared('outcome'), cell: (row) => <OutcomeBadge outcome={row.outcome} /> },
+          { header: shared('actor'), cell: (row) => <span class="identifier">{row.actorName ?? row.actor}</span> },
+          { header: shared('object'), cell: (row) => <span class="identifier"><NameCell name={row.object?.replace(/^kms:\/\/[^/]+\//, '')} detail={row.reason?.replace(/^(.{120}).+$/su, '$1…')} /></span> },
+        ]}
+        actions={(row) => <Button small action="details" onClick={() => showRecord(row)}>{shared('details')}</Button>} />
+    </>
+  );
+}
+
+export default definePage({
+  id: 'key-audit', section: 'keys', order: 40, title: () => t('title'), component: KeyAudit,
+  access: (principal) => (principal.features.includes('kms') ? auditors(principal) : 'none'),
+});

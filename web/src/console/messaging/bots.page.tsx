@@ -1,0 +1,128 @@
+import type { VNode } from 'preact';
+import { isAdministrator, lookUpNames, toPage } from '../accounts/names';
+import { NameCell, ViewTabs, accountManagers, announceSaved } from '../accounts/parts';
+import { shared } from '../accounts/shared.text';
+import type { Identity } from '../api/schema';
+import { hasPermission } from '../session';
+import { Badge, Button, Card, Checkbox, Dialog, Form, Loaded, PageHeader, PagedTable, api, common, confirmAction, definePage, formatDate, formatDateTime, formatNumber, openDialog, useForm, useQuery } from '../ui';
+import type { PageProps, PageRequest } from '../ui';
+import { t } from './bots.text';
+
+type Kind = 'bots' | 'integrations';
+type Program = Pick<Identity['Bot'], 'id' | 'name' | 'allowed'>;
+
+export function AllowedBadge({ allowed }: { allowed: boolean }): VNode {
+  return <Badge tone={allowed ? 'good' : 'danger'}>{t(allowed ? 'allowed' : 'denied')}</Badge>;
+}
+
+export function AllowButton({ kind, program: { id, name, allowed } }: { kind: Kind; program: Program }): VNode {
+  const change = (): Promise<unknown> => api.put(`/v1/${kind}/{id}`, { path: { id }, body: { allowed: !allowed } });
+  if (!allowed) return <Button small action="allow" onClick={change}>{t('allow')}</Button>;
+  return <Button small action="deny" onClick={() => confirmAction({ title: t('denyTitle', { name }), message: t('denyMessage'), label: t('deny'), run: change })}>{t('deny')}</Button>;
+}
+
+function DeleteButton({ kind, program: { id, name } }: { kind: Kind; program: Program }): VNode | null {
+  const run = (): Promise<unknown> => api.delete(`/v1/${kind}/{id}`, { path: { id } });
+  const confirm = (): void => confirmAction({ title: t('deleteTitle', { name }), message: t(`deleteMessage.${kind}`), label: common('delete'), run });
+  return isAdministrator() ? <Button small variant="danger" action="delete" onClick={confirm}>{common('delete')}</Button> : null;
+}
+
+function BotUsersDialog({ bot }: { bot: Identity['Bot'] }): VNode {
+  const load = async ({ cursor, limit }: PageRequest): Promise<{ rows: readonly { account: string; spaces: number; label?: string; detail?: string }[]; next?: string }> => {
+    const { users } = await api.get('/admin/v1/messaging/bots/{account}/users', { path: { account: `${bot.id}@${bot.domain}` }, query: { after: cursor, limit: limit + 1 } });
+    const names = await lookUpNames(users.map((user) => user.account));
+    return toPage(users.map((user) => ({ ...user, ...names.get(user.account) })), limit, (user) => user.account);
+  };
+  return (
+    <Dialog title={t('usersOf', { name: bot.name })}>
+      <PagedTable label={shared('users')} load={load} pageSize={10} rowKey={(row) => row.account} empty={t('noUsers')}
+        columns={[
+          { header: shared('user'), cell: (row) => <NameCell name={row.label ?? row.account} detail={row.detail} /> },
+          { header: t('sharedSpaces'), kind: 'number', cell: (row) => formatNumber(row.spaces) },
+        ]} />
+    </Dialog>
+  );
+}
+
+function Bots(): VNode {
+  return (
+    <PagedTable label={t('bots')} empty={t('noBots')} emptyHint={t('noBotsHint')}
+      load={async ({ cursor, limit }) => toPage((await api.get('/v1/bots', { query: { after: cursor, limit: limit + 1 } })).bots, limit, (row) => row.id)}
+      rowKey={(row) => row.id}
+      columns={[
+        { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
+        { header: t('owner'), cell: (row) => row.ownerEmail },
+        { header: common('status'), cell: (row) => <AllowedBadge allowed={row.allowed} /> },
+        { header: shared('lastActive'), kind: 'nowrap', cell: (row) => formatDateTime(row.seen) },
+      ]}
+      actions={(row) => (
+        <>
+          {hasPermission('messaging:read') && <Button small action="users" onClick={() => openDialog(<BotUsersDialog bot={row} />)}>{shared('users')}</Button>}
+          <AllowButton kind="bots" program={row} />
+          <DeleteButton kind="bots" program={row} />
+        </>
+      )} />
+  );
+}
+
+export function ApprovalsDialog({ id, name }: { id: string; name: string }): VNode {
+  return (
+    <Dialog wide title={t('usersOf', { name })}>
+      <PagedTable label={shared('users')} pageSize={10} empty={t('noUsers')}
+        load={async ({ cursor, limit }) => toPage((await api.get('/v1/integrations/{id}/approvals', { path: { id }, query: { after: cursor, limit: limit + 1 } })).approvals, limit, (row) => row.id)}
+        rowKey={(row) => row.id}
+        columns={[{ header: shared('user'), cell: (row) => row.email }, { header: t('approved'), kind: 'nowrap', cell: (row) => formatDate(row.created) }]}
+        actions={(row) => <Button small variant="danger" action="revoke" onClick={() => api.delete('/v1/approvals/{id}', { path: { id: row.id } })}>{t('revoke')}</Button>} />
+    </Dialog>
+  );
+}
+
+function Integrations(): VNode {
+  return (
+    <PagedTable label={t('integrations')} empty={t('noIntegrations')} emptyHint={t('noIntegrationsHint')}
+      load={async ({ cursor, limit }) => toPage((await api.get('/v1/integrations', { query: { after: cursor, limit: limit + 1 } })).integrations, limit, (row) => row.id)}
+      rowKey={(row) => row.id}
+      columns={[
+        { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.id} /> },
+        { header: t('owner'), cell: (row) => row.ownerEmail },
+        { header: common('status'), cell: (row) => <AllowedBadge allowed={row.allowed} /> },
+        { header: shared('users'), kind: 'number', cell: (row) => formatNumber(row.users) },
+      ]}
+      actions={(row) => (
+        <>
+          <Button small action="users" onClick={() => openDialog(<ApprovalsDialog id={row.id} name={row.name} />)}>{shared('users')}</Button>
+          <AllowButton kind="integrations" program={row} />
+          <DeleteButton kind="integrations" program={row} />
+        </>
+      )} />
+  );
+}
+
+function PolicyForm({ allowNew }: Identity['BotPolicy']): VNode {
+  const form = useForm({ allowNew });
+  return (
+    <Form onSubmit={() => announceSaved(api.put('/v1/bot-policy', { body: form.values }))}>
+      <Checkbox label={t('allowNew')} help={t('allowNewHelp')} {...form.bind('allowNew')} />
+    </Form>
+  );
+}
+
+function Policy(): VNode {
+  const query = useQuery(() => api.get('/v1/bot-policy'));
+  return <Card><Loaded query={query}>{(policy) => <PolicyForm {...policy} />}</Loaded></Card>;
+}
+
+function Programs({ parameters: [view = ''] }: PageProps): VNode {
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <ViewTabs page="bots" label={t('title')} view={view} views={[['', t('bots')], ['integrations', t('integrations')], isAdministrator() && ['policy', t('policy')]]} />
+      {view === 'integrations' ? <Integrations /> : view === 'policy' ? <Policy /> : <Bots />}
+    </>
+  );
+}
+
+export default definePage({
+  id: 'bots', section: 'messaging', order: 30, title: () => t('title'), component: Programs,
+  access: (principal) => (principal.features.includes('messaging') ? accountManagers(principal) : 'none'),
+});

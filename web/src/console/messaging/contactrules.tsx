@@ -1,0 +1,90 @@
+// The ordered rules that allow or deny contact between sets of accounts.
+
+import type { VNode } from 'preact';
+import { accountChoices, groupChoices } from '../accounts/names';
+import { Picker } from '../accounts/picker';
+import type { Choice, ChoiceSource } from '../accounts/picker';
+import type { MessagingAdmin } from '../api/schema';
+import { language } from '../i18n';
+import { Badge, Button, Card, DataTable, FormDialog, SelectField, api, common, confirmAction, openDialog, useForm, useQuery } from '../ui';
+import { t } from './policy.text';
+
+type Policy = MessagingAdmin['ContactsPolicy'];
+type Rule = MessagingAdmin['ContactsRule'];
+
+export const loadContacts = (): Promise<Policy> => api.get('/admin/v1/messaging/settings/contacts');
+
+/** Applies a change to the stored policy, so that it keeps what another administrator has changed elsewhere in it. */
+export async function updateContacts(change: (current: Policy) => Partial<Policy>): Promise<void> {
+  const current = await loadContacts();
+  await api.put('/admin/v1/messaging/settings/contacts', { body: { ...current, ...change(current) } });
+}
+
+function replaceRules(shown: readonly Rule[], rules: readonly Rule[]): Promise<void> {
+  return updateContacts((current) => {
+    if (JSON.stringify(current.rules) !== JSON.stringify(shown)) throw new Error(t('rulesChanged'));
+    return { rules };
+  });
+}
+
+const addKind = (kind: string, choices: readonly Choice[]): Choice[] =>
+  choices.map((choice) => ({ ...choice, value: `${kind}:${choice.value}`, detail: choice.detail ?? t('group') }));
+const ofKind = (kind: string, selectors: readonly string[]): string[] => selectors.filter((s) => s.startsWith(`${kind}:`)).map((s) => s.slice(kind.length + 1));
+const describeEveryone = (): Choice => ({ value: '*', label: t('everyone') });
+const describeOrganization = (domain: string): Choice => ({ value: `organization:${domain}`, label: t('organization', { domain }) });
+
+const selectorChoices: ChoiceSource = {
+  async search(text) {
+    const lower = text.toLowerCase();
+    if (text === '*') return [describeEveryone()];
+    const [groups, accounts] = await Promise.all([groupChoices.search(text), accountChoices.search(text)]);
+    return [
+      ...(t('everyone').toLowerCase().startsWith(lower) ? [describeEveryone()] : []), ...(/^[a-z0-9-]+(\.[a-z0-9-]+)+$/.test(lower) ? [describeOrganization(lower)] : []),
+      ...addKind('group', groups.slice(0, 4)), ...addKind('account', accounts),
+    ];
+  },
+  async describe(selectors) {
+    const [groups, accounts] = await Promise.all([groupChoices.describe(ofKind('group', selectors)), accountChoices.describe(ofKind('account', selectors))]);
+    return [describeEveryone(), ...ofKind('organization', selectors).map(describeOrganization), ...addKind('group', groups), ...addKind('account', accounts)];
+  },
+};
+
+/** An index past the end adds a rule. */
+function RuleDialog({ rules, index }: { rules: readonly Rule[]; index: number }): VNode {
+  const form = useForm<Rule>(rules[index] ?? { action: 'deny', between: [], and: [] });
+  return (
+    <FormDialog title={t(rules[index] ? 'editRule' : 'addRule')} onSubmit={() => replaceRules(rules, rules.toSpliced(index, 1, form.values))}>
+      <SelectField label={t('action')} options={[['deny', t('action.deny')], ['allow', t('action.allow')]]} {...form.bind('action')} />
+      <Picker label={t('between')} help={t('selectorHelp')} required source={selectorChoices} {...form.bind('between')} />
+      <Picker label={t('and')} required source={selectorChoices} {...form.bind('and')} />
+    </FormDialog>
+  );
+}
+
+export function ContactRules({ rules }: { rules: readonly Rule[] }): VNode {
+  const selectors = rules.flatMap((rule) => [...rule.between, ...rule.and]);
+  const { data: choices } = useQuery(() => selectorChoices.describe(selectors), [selectors, language.get()]);
+  const formatSide = (side: readonly string[]): string => side.map((selector) => choices?.find((choice) => choice.value === selector)?.label ?? selector).join(', ');
+  const moveUp = (index: number): Promise<void> => replaceRules(rules, rules.toSpliced(index - 1, 2, rules[index]!, rules[index - 1]!));
+  const remove = (index: number): void =>
+    confirmAction({ title: t('deleteRuleTitle', { number: index + 1 }), message: t('deleteRuleMessage'), label: common('delete'), run: () => replaceRules(rules, rules.toSpliced(index, 1)) });
+  const edit = (index: number): void => openDialog(<RuleDialog rules={rules} index={index} />);
+  return (
+    <Card title={t('rules')} description={t('rulesDescription')} actions={<Button write action="add-rule" onClick={() => edit(rules.length)}>{t('addRule')}</Button>}>
+      <DataTable label={t('rules')} rows={rules.map((rule, index) => ({ ...rule, index }))} rowKey={(row) => String(row.index)} pageSize={100} empty={t('noRules')} emptyHint={t('noRulesHint')}
+        columns={[
+          { header: t('order'), cell: (row) => row.index + 1 },
+          { header: t('action'), cell: (row) => <Badge tone={row.action === 'allow' ? 'good' : 'danger'}>{t(`action.${row.action}`)}</Badge> },
+          { header: t('between'), cell: (row) => formatSide(row.between) },
+          { header: t('and'), cell: (row) => formatSide(row.and) },
+        ]}
+        actions={({ index }) => (
+          <>
+            {index > 0 && <Button small write action="move-up" onClick={() => moveUp(index)}>{t('moveUp')}</Button>}
+            <Button small write action="edit" onClick={() => edit(index)}>{common('edit')}</Button>
+            <Button small write variant="danger" action="delete" onClick={() => remove(index)}>{common('delete')}</Button>
+          </>
+        )} />
+    </Card>
+  );
+}

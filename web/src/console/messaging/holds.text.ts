@@ -1,0 +1,25 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Legal holds', 'リーガルホールド'],
+  description: ['A hold preserves messages, edits and files despite deletion and the retention period. Users are not notified.', 'ホールド中は、削除や保持期間にかかわらず、メッセージ、編集履歴、ファイルが保全されます。ユーザーには通知されません。'],
+  empty: ['No legal holds', 'リーガルホールドはありません'],
+  place: ['Place hold', 'ホールドを設定'],
+  matter: ['Matter', '案件'],
+  matterHelp: ['Letters, digits, dots, hyphens and underscores. Administrators can see this name.', '英数字、ピリオド、ハイフン、アンダースコアを使用できます。この名前は管理者にも表示されます。'],
+  custodians: ['Custodians', '対象者'],
+  custodiansHelp: ['The hold covers every space that they are in, have left, or join later.', '対象者が参加中、退出済み、または今後参加するすべてのスペースが対象になります。'],
+  spaces: ['Space IDs', 'スペース ID'],
+  spacesHelp: ['Further spaces, one per line.', '追加するスペースを 1 行に 1 つずつ入力します。'],
+  emptyScope: ['Name at least one custodian or space.', '対象者またはスペースを 1 つ以上指定してください。'],
+  scope: ['Scope', '対象範囲'],
+  andOthers: ['{custodians} and {others} more', '{custodians} ほか {others} 人'],
+  spaceCount: ['Spaces: {count}', 'スペース {count} 件'],
+  inForce: ['In force', '保全中'],
+  released: ['Released', '解除済み'],
+  placedAt: ['Placed', '設定日時'],
+  releasedAt: ['Released', '解除日時'],
+  release: ['Release', '解除'],
+  releaseTitle: ['Release {name}?', '{name} を解除しますか？'],
+  releaseMessage: ['Content that only this hold preserves is deleted within an hour. This cannot be undone.', 'このホールドだけで保全されているコンテンツは、1 時間以内に削除されます。この操作は元に戻せません。'],
+});

@@ -1,0 +1,61 @@
+import type { VNode } from 'preact';
+import { accountChoices } from '../accounts/names';
+import { announceSaved } from '../accounts/parts';
+import { Picker } from '../accounts/picker';
+import { shared } from '../accounts/shared.text';
+import {
+  Button, Card, Checkbox, Form, FormDialog, Loaded, Notice, NumberField, PageHeader, api, common, confirmAction, definePage, formatNumber, openDialog, showToast, useForm, useQuery,
+} from '../ui';
+import { settingsAccess } from './access';
+import { t } from './retention.text';
+
+function PeriodForm({ days: stored }: { days: number }): VNode {
+  const form = useForm({ expires: stored > 0, days: stored || 3650 });
+  const days = form.values.expires ? form.values.days : 0;
+  const save = (): Promise<void> => announceSaved(api.put('/admin/v1/messaging/settings/retention', { body: { days } }));
+  const submit = (): unknown => {
+    const isShorter = days > 0 && (stored === 0 || days < stored);
+    return isShorter ? confirmAction({ title: t('shortenTitle'), message: t('shortenMessage', { days: formatNumber(days) }), label: common('save'), run: save }) : save();
+  };
+  return (
+    <Form write onSubmit={submit}>
+      <Checkbox label={t('expires')} {...form.bind('expires')} />
+      {form.values.expires && <NumberField label={t('days')} help={t('daysHelp')} min={1} max={36500} required {...form.bind('days')} />}
+    </Form>
+  );
+}
+
+async function expireNow(): Promise<void> {
+  showToast(t('expired', { count: formatNumber((await api.post('/admin/v1/messaging/expire')).expired) }));
+}
+
+function EraseDialog(): VNode {
+  const form = useForm({ accounts: [] as readonly string[] });
+  const submit = async (): Promise<void> => {
+    let count = 0;
+    for (const account of form.values.accounts) count += (await api.post('/admin/v1/messaging/accounts/{account}/erase', { path: { account } })).messages;
+    showToast(t('erased', { count: formatNumber(count) }));
+  };
+  return (
+    <FormDialog title={t('erasure')} submitLabel={t('erase')} danger onSubmit={submit}>
+      <Picker label={shared('users')} help={t('accountHelp')} required source={accountChoices} {...form.bind('accounts')} />
+      <Notice tone="warning">{t('eraseWarning')}</Notice>
+    </FormDialog>
+  );
+}
+
+function Retention(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/messaging/settings/retention'));
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <Card title={t('period')} description={t('periodDescription')} actions={<Button write action="expire" onClick={expireNow}>{t('expireNow')}</Button>}>
+        <Loaded query={query}>{({ days }) => <PeriodForm days={days} />}</Loaded>
+      </Card>
+      <Card title={t('erasure')} description={t('erasureDescription')}
+        actions={<Button write variant="danger" action="erase" onClick={() => openDialog(<EraseDialog />)}>{t('chooseUsers')}</Button>} />
+    </>
+  );
+}
+
+export default definePage({ id: 'retention', section: 'messaging', order: 20, title: () => t('title'), access: settingsAccess, component: Retention });
