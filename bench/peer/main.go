@@ -15,6 +15,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/signal"
 	"sync"
@@ -29,6 +30,7 @@ func main() {
 	listen := flag.String("listen", "127.0.0.1:0", "address of the HTTP side")
 	profile := flag.String("cpu-profile", "", "file for CPU profiles, which SIGUSR2 begins and ends")
 	flag.BoolVar(&o.bare, "bare", false, "without interceptors, and with one socket for all connections")
+	flag.TextVar(&o.media, "media", netip.AddrFrom4([4]byte{127, 0, 0, 1}), "IPv4 address on which media is received")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

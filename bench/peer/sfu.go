@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"sync"
 	"time"
@@ -16,7 +18,10 @@ import (
 	"github.com/pion/webrtc/v4"
 )
 
-type options struct{ bare bool }
+type options struct {
+	media netip.Addr // the zero value is 127.0.0.1
+	bare  bool
+}
 
 const (
 	mtu          = 1500
@@ -69,10 +74,11 @@ func newServer(o options) (*server, error) {
 	settings.SetIncludeLoopbackCandidate(true)
 	settings.SetNetworkTypes([]webrtc.NetworkType{webrtc.NetworkTypeUDP4})
 	settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
-	settings.SetIPFilter(func(ip net.IP) bool { return ip.IsLoopback() })
+	media := net.IP(cmp.Or(o.media, netip.AddrFrom4([4]byte{127, 0, 0, 1})).AsSlice())
+	settings.SetIPFilter(media.Equal)
 	settings.SetLite(true)
 	if o.bare {
-		c, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		c, err := net.ListenUDP("udp4", &net.UDPAddr{IP: media})
 		if err != nil {
 			return nil, err
 		}

@@ -86,7 +86,7 @@ func (r *run) publishApart(ctx context.Context, c *Command) error {
 	p := &publishers{cmd: exec.Command(
 		self, "bench", "sfu", "-ticket", ticket, "-scenario", c.Scenario, "-publishers", strconv.Itoa(r.load.publishers),
 		"-video-bitrate", strconv.Itoa(r.load.bitrate), "-fps", strconv.Itoa(r.load.fps), "-srtp", r.load.srtp,
-		"-audio="+strconv.FormatBool(r.load.audio), "-paced="+strconv.FormatBool(r.load.paced),
+		"-audio="+strconv.FormatBool(r.load.audio), "-paced="+strconv.FormatBool(r.load.paced), "-burst="+strconv.FormatBool(!r.load.paced),
 	)}
 	p.cmd.Stderr = os.Stderr
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it ends with its standard input

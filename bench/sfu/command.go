@@ -9,12 +9,13 @@
 //
 // Receivers read the cleartext headers and decrypt one packet in fifty, so that the load generator
 // is not the bottleneck. Browser encoders are not simulated: all packets of a frame have the same
-// size and are sent at once unless -paced is set.
+// size. They are paced over half the frame interval, unless the scenario or -burst says otherwise.
 package sfu
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -28,7 +29,7 @@ import (
 
 // Command is `sotto bench sfu`. Numbers that are negative are the scenario's.
 type Command struct {
-	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20), fan-8m, meeting (10 participants, all to all), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
+	Scenario     string        `enum:"fan,fan-4m,fan-8m,meeting,pairs,audio,rooms,simulcast,idle,storm,large,residence" default:"fan" help:"Load to apply: fan (1 to 50 at 1 Mbit/s), fan-4m (1 to 20, bursts), fan-8m (1 to 50, bursts), meeting (10 participants, all to all), pairs (20 rooms of 2), audio (3 speakers to 60, no video), rooms (8 rooms of 4), simulcast (three layers over changing links), idle (100 participants without media), storm (60 joins in 6 s), large (1 to 500), residence (packet time in the server at half a core)."`
 	Target       string        `enum:"sotto,plain-pion,bare-pion,janus" default:"sotto" help:"Server to measure: sotto, plain-pion or bare-pion (both require -peer), or janus (from apt; requires root)."`
 	Rooms        int           `default:"-1" placeholder:"N" help:"Number of rooms, each with the same load."`
 	Publishers   int           `default:"-1" placeholder:"N" help:"Publishers per room."`
@@ -36,7 +37,10 @@ type Command struct {
 	VideoBitrate int           `default:"-1" placeholder:"N" help:"Video bitrate of each publisher in bit/s; 0 disables video."`
 	FPS          int           `default:"30" help:"Video frames per second."`
 	Audio        bool          `default:"true" negatable:"" help:"Also publish audio: 50 packets of 90 bytes per second."`
-	Paced        bool          `help:"Pace the packets of a frame over half the frame interval, as browsers do, instead of sending a burst."`
+	Paced        bool          `help:"Pace the packets of a frame over half the frame interval, as browsers do. This is the default, except in fan-4m and fan-8m."`
+	Burst        bool          `help:"Send the packets of a frame at once."`
+	Veth         bool          `help:"Send media over a veth pair instead of loopback (requires root)."`
+	Protected    bool          `help:"Use end-to-end encryption and a cluster with a hot standby (requires PostgreSQL). Frames are sent as bursts, and latency is not measured."`
 	Duration     time.Duration `default:"0s" placeholder:"D" help:"Measurement time after all participants have joined (default: 20s, or the scenario's)."`
 	Warmup       time.Duration `default:"3s" help:"Time for which media flows before the measurement."`
 	Joining      int           `default:"-1" placeholder:"N" help:"Concurrent joins (default: 4, or the scenario's)."`
@@ -79,7 +83,13 @@ func (c *Command) load() (load, error) {
 		l.joining = defaultJoining
 	}
 	l.scenario, l.fps, l.audio, l.srtp = c.Scenario, c.FPS, c.Audio, c.SRTP
-	l.paced = l.paced || c.Paced
+	if c.Paced && (c.Burst || c.Protected) {
+		return l, errors.New("-paced cannot be combined with -burst or -protected")
+	}
+	if c.Protected && c.Target != "sotto" {
+		return l, errors.New("-protected requires -target sotto")
+	}
+	l.paced, l.veth, l.protected = c.Paced || !(l.burst || c.Burst || c.Protected), c.Veth, c.Protected
 	l.duration, l.warmup = cmp.Or(c.Duration, l.duration, defaultDuration), c.Warmup
 	return l, l.validate()
 }

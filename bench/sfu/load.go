@@ -21,6 +21,9 @@ type load struct {
 	fps        int
 	audio      bool
 	paced      bool
+	burst      bool          // the scenario sends each video frame as a burst
+	veth       bool          // the clients' media sockets are in another network namespace
+	protected  bool          // with end-to-end encryption and a hot standby
 	simulcast  bool          // pictures come in three layers, of which the bitrate is the largest
 	lines      bool          // each receiver is behind a line of its own, which changes
 	idle       bool          // nothing is sent while it is measured
@@ -36,15 +39,17 @@ type load struct {
 // scenarios are the loads that have names. What a flag says goes before them.
 var scenarios = map[string]load{
 	"fan":       {rooms: 1, publishers: 1, receivers: 50, bitrate: 1_000_000},
-	"fan-4m":    {rooms: 1, publishers: 1, receivers: 20, bitrate: 4_000_000},
-	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000},
+	"fan-4m":    {rooms: 1, publishers: 1, receivers: 20, bitrate: 4_000_000, burst: true},
+	"fan-8m":    {rooms: 1, publishers: 1, receivers: 50, bitrate: 8_000_000, burst: true},
 	"meeting":   {rooms: 1, publishers: 10, everybody: true, bitrate: 1_000_000},
+	"pairs":     {rooms: 20, publishers: 2, everybody: true, bitrate: 1_000_000},
+	"audio":     {rooms: 1, publishers: 3, receivers: 60},
 	"rooms":     {rooms: 8, publishers: 4, everybody: true, bitrate: 500_000},
-	"simulcast": {rooms: 1, publishers: 1, receivers: len(lines), bitrate: 1_500_000, paced: true, simulcast: true, lines: true, duration: time.Minute},
+	"simulcast": {rooms: 1, publishers: 1, receivers: len(lines), bitrate: 1_500_000, simulcast: true, lines: true, duration: time.Minute},
 	"idle":      {rooms: 1, publishers: 1, receivers: 100, bitrate: 1_000_000, idle: true},
 	"storm":     {rooms: 1, publishers: 1, receivers: 60, bitrate: 500_000, over: 6 * time.Second},
 	"large":     {rooms: 1, publishers: 1, receivers: 500, bitrate: 500_000, apart: true, joining: 8},
-	"residence": {rooms: 1, publishers: 10, receivers: 40, bitrate: 1_000_000, paced: true, aim: 0.5},
+	"residence": {rooms: 1, publishers: 10, receivers: 40, bitrate: 1_000_000, aim: 0.5},
 }
 
 // maxPeople bounds a room here; the server is told of it.
@@ -133,6 +138,10 @@ func (l load) validate() error {
 		return errors.New("frames of the lowest layer are too small for a timestamp")
 	case l.apart && (l.everybody || l.rooms > 1):
 		return errors.New("publishers in a separate process need a single room and cannot receive")
+	case l.veth && (l.apart || l.lines || l.protected):
+		return errors.New("-veth cannot be combined with -protected or the scenarios large and simulcast")
+	case l.protected && (l.apart || l.simulcast || l.idle || l.aim > 0):
+		return errors.New("-protected cannot be combined with the scenarios large, simulcast, idle and residence")
 	}
 	return nil
 }

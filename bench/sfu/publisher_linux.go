@@ -9,6 +9,7 @@ import (
 	"github.com/pion/rtp"
 
 	"github.com/sotto-edge/sotto/bench/internal/target"
+	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
 // publisher is one participant that sends.
@@ -59,6 +60,9 @@ func (p *publisher) every(d time.Duration) time.Duration {
 }
 
 func (p *publisher) sound(ctx context.Context, out target.Outlet) error {
+	if p.load.protected {
+		return p.sendEncrypted(ctx, wire.Microphone)
+	}
 	tick := time.NewTicker(p.every(audioEvery))
 	defer tick.Stop()
 	seq := uint16(0)
@@ -82,6 +86,9 @@ func (p *publisher) sound(ctx context.Context, out target.Outlet) error {
 }
 
 func (p *publisher) pictures(ctx context.Context, out target.Outlet) error {
+	if p.load.protected {
+		return p.sendEncrypted(ctx, wire.Camera)
+	}
 	frame := p.every(time.Second / time.Duration(p.load.fps))
 	tick := time.NewTicker(frame)
 	defer tick.Stop()

@@ -18,6 +18,8 @@ type receiver struct {
 	line  *line // that it is behind; nil: none
 	hears int   // publishers
 
+	encrypted bool // end to end
+
 	mu        sync.Mutex
 	measuring bool
 	latencies []float64 // publisher's stack to receiver's socket
@@ -28,6 +30,10 @@ type receiver struct {
 // opened takes what pion has decrypted: the samples, for their time stamps, and repairs.
 func (r *receiver) opened(p target.Packet) {
 	at, ok := r.seat.Receiving().Opened(p.SSRC, p.SequenceNumber, p.Repaired, p.Arrived.UnixNano())
+	if r.encrypted {
+		r.noteEncrypted(p)
+		return
+	}
 	said, stamped := stamp(p.Payload)
 	if stamped && p.PayloadType != soundType {
 		when := at

@@ -22,6 +22,8 @@ type Result struct {
 	FPS             int     `json:"video_frames_per_second"`
 	Audio           bool    `json:"audio"`
 	Paced           bool    `json:"paced"`
+	Veth            bool    `json:"veth"`
+	Protected       bool    `json:"protected"` // end-to-end encryption and a hot standby
 	SRTP            string  `json:"srtp"`
 	DurationSeconds float64 `json:"duration_seconds"`
 
@@ -99,7 +101,7 @@ func (r *Result) Short() bool { return r.ForwardedRatio >= 0 && r.ForwardedRatio
 func newResult(l load, server string) *Result {
 	return &Result{
 		Bench: "sfu", Machine: proc.Here(), Scenario: l.scenario, Server: server, Rooms: l.rooms, Publishers: l.publishers, Everybody: l.everybody,
-		Receivers: l.receivers, VideoBitrate: l.bitrate, FPS: l.fps, Audio: l.audio, Paced: l.paced,
+		Receivers: l.receivers, VideoBitrate: l.bitrate, FPS: l.fps, Audio: l.audio, Paced: l.paced, Veth: l.veth, Protected: l.protected,
 		SRTP: map[string]string{"gcm": "AEAD_AES_128_GCM", "cm": "AES128_CM_HMAC_SHA1_80"}[l.srtp], load: l,
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/bench/internal/proc"
 	"github.com/sotto-edge/sotto/bench/internal/sink"
 	"github.com/sotto-edge/sotto/bench/internal/target"
+	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/internal/netns"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // elsewhere runs the command in a network namespace when the server needs one, and says whether that is done.
 func (c *Command) elsewhere() (bool, error) {
-	if c.Target != target.Janus {
+	if c.Target != target.Janus && !c.Veth {
 		return false, nil
 	}
 	if err := target.Missing(c.Target); err != nil {
@@ -42,6 +43,7 @@ type run struct {
 	server target.Server
 	rooms  []target.Room
 	pool   *sink.Pool
+	remote *netns.Machine // holds the clients' media sockets; nil: this namespace does
 	left   departures
 	rate   atomic.Int64 // of each one's pictures
 	quiet  atomic.Bool  // publishers send nothing
@@ -62,8 +64,15 @@ type run struct {
 func measure(ctx context.Context, l load, s subject, tell func(format string, args ...any)) (_ *Result, err error) {
 	r := &run{load: l, tell: tell, failed: make(chan error, l.rooms*(l.people()+1))}
 	r.rate.Store(int64(l.bitrate))
-	r.server, err = target.Start(ctx, target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile})
-	if err != nil {
+	cfg := target.Config{Name: s.name, Binary: s.binary, People: l.people() + 1, Profile: s.profile, Cluster: l.protected}
+	if l.veth {
+		if r.remote, err = netns.NewNeighbor(); err != nil {
+			return nil, err
+		}
+		defer r.remote.Close()
+		cfg.Address = netns.Address
+	}
+	if r.server, err = target.Start(ctx, cfg); err != nil {
 		return nil, err
 	}
 	r.pool = sink.NewPool(l.sampled())
@@ -93,6 +102,9 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	if err := r.profiling(ofJoins, func() error { return r.receive(ctx, result) }); err != nil {
 		return nil, err
 	}
+	if err := r.awaitProtection(ctx); err != nil {
+		return nil, err
+	}
 	joined, err := r.rest(ctx)
 	if err != nil {
 		return nil, err
@@ -115,6 +127,30 @@ func measure(ctx context.Context, l load, s subject, tell func(format string, ar
 	forwarding := float64(meanwhile) * cost / 1e9
 	result.JoinCPU = max(0, ((joined.CPU()-before.CPU()).Seconds()-forwarding)/float64(l.legs()))
 	return result, nil
+}
+
+// awaitProtection waits until the meetings of a protected load are encrypted and have a standby.
+func (r *run) awaitProtection(ctx context.Context) error {
+	if !r.load.protected {
+		return nil
+	}
+	for _, v := range r.present() {
+		if mode := client.EncryptionOf(target.Client(v.seat)).Status().Mode; mode != client.EncryptionActive {
+			return fmt.Errorf("bench: end-to-end encryption is not active: %v", mode)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinLimit)
+	defer cancel()
+	return target.WaitUntilProtected(ctx, r.server, r.load.rooms)
+}
+
+// openSink opens a client's media socket.
+func (r *run) openSink(local netip.Addr, number uint32) (k *sink.Sink, err error) {
+	if r.remote == nil {
+		return r.pool.Open(local, number)
+	}
+	r.remote.Do(func() { k, err = r.pool.Open(netns.NeighborAddress, number) })
+	return k, err
 }
 
 // profiling does f, and lets the server take a profile meanwhile if on.
@@ -226,7 +262,7 @@ func (r *run) join(ctx context.Context, at target.Room, local netip.Addr, name s
 	cfg := target.SeatConfig{
 		Name: name, Publish: publish, Profile: r.load.profile(),
 		Open: func() (*sink.Sink, error) {
-			k, err := r.pool.Open(local, atomic.AddUint32(&number, 1))
+			k, err := r.openSink(local, atomic.AddUint32(&number, 1))
 			if err == nil && v != nil && v.line != nil {
 				k.Via(v.line.open)
 			}
@@ -234,7 +270,10 @@ func (r *run) join(ctx context.Context, at target.Room, local netip.Addr, name s
 		},
 	}
 	if v != nil {
-		cfg.Opened, cfg.Turns = v.opened, v.turns
+		cfg.Opened, cfg.Turns, v.encrypted = v.opened, v.turns, r.load.protected
+	}
+	if r.load.protected {
+		cfg.E2EE = client.E2EEPreferred
 	}
 	s, err := at.Join(ctx, cfg)
 	if err != nil {

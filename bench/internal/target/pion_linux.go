@@ -30,7 +30,7 @@ func startPion(ctx context.Context, c Config) (Server, error) {
 	if c.Binary == "" {
 		return nil, errors.New("bench: the pion SFU is a separate program (go build ./bench/peer): name it with -peer")
 	}
-	args := []string{}
+	args := []string{"-media", c.Address.String()}
 	if c.Name == BarePion {
 		args = append(args, "-bare")
 	}

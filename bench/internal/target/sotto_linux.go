@@ -114,7 +114,7 @@ func Metrics(ctx context.Context, s Server) (map[string]float64, error) {
 }
 
 func startSotto(ctx context.Context, c Config) (Server, error) {
-	s, err := child.Start(ctx, child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile})
+	s, err := child.Start(ctx, child.Options{Binary: c.Binary, People: c.People, Profile: c.Profile, Public: c.Address.String()})
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func startSotto(ctx context.Context, c Config) (Server, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("bench: media port: %w", err), s.Stop())
 	}
-	return &sotto{s, place{url: s.URL, tls: s.TLS, media: netip.AddrPortFrom(loopback, media.Port())}}, nil
+	return &sotto{s, place{url: s.URL, tls: s.TLS, media: netip.AddrPortFrom(c.Address, media.Port())}}, nil
 }
 
 // PID implements Server.

@@ -7,6 +7,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -35,6 +36,10 @@ type Config struct {
 	Binary  string // of Sotto, or of bench/peer; Janus is found by its name
 	People  int    // in one room at most
 	Profile string // file for a CPU profile of the server; empty: none can be taken
+	// Address is where Sotto or the pion SFU receives media; the zero value is 127.0.0.1.
+	Address netip.Addr
+	// Cluster runs Sotto as a cluster, in which the measured node has hot standbys.
+	Cluster bool
 }
 
 // Server is a media server, running.
@@ -111,8 +116,12 @@ type Outlet interface {
 
 // Start starts a server.
 func Start(ctx context.Context, c Config) (Server, error) {
+	c.Address = cmp.Or(c.Address, loopback)
 	switch c.Name {
 	case Sotto, "":
+		if c.Cluster {
+			return startCluster(ctx, c)
+		}
 		return startSotto(ctx, c)
 	case PlainPion, BarePion:
 		return startPion(ctx, c)

@@ -1,0 +1,75 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"github.com/sotto-edge/sotto/client"
+	"github.com/sotto-edge/sotto/internal/clusterlab"
+)
+
+// cluster is three Sotto nodes on loopback. The first one owns all meetings and is measured; the
+// others are its standbys.
+type cluster struct {
+	lab   *clusterlab.Lab
+	owner *clusterlab.Node
+	pid   int
+}
+
+func startCluster(ctx context.Context, c Config) (Server, error) {
+	if c.Profile != "" {
+		return nil, errors.New("bench: a node of a cluster cannot be profiled")
+	}
+	lab, err := clusterlab.Start(ctx, clusterlab.Config{Binary: c.Binary, Nodes: 3, TOML: fmt.Sprintf(`
+server.max_connections_per_source = 0
+cluster.placement = "entry"
+media.max_participants = %[1]d
+media.loudest = %[1]d
+`, max(100, c.People))})
+	if err != nil {
+		return nil, fmt.Errorf("bench: start the cluster: %w", err)
+	}
+	return &cluster{lab: lab, owner: lab.Nodes[0], pid: lab.Nodes[0].PID()}, nil
+}
+
+// WaitUntilProtected waits until a standby is ready to take over each of so many meetings. It
+// returns at once for a server that is not in a cluster.
+func WaitUntilProtected(ctx context.Context, s Server, meetings int) error {
+	if c, ok := s.(*cluster); ok {
+		return c.owner.WaitUntilProtected(ctx, meetings)
+	}
+	return nil
+}
+
+// Open implements Server.
+func (c *cluster) Open(ctx context.Context) (Room, error) {
+	token, err := c.lab.OwnerToken()
+	if err != nil {
+		return nil, err
+	}
+	m, err := client.OpenMeeting(ctx, c.owner.URL, c.lab.TLS, token)
+	if err != nil {
+		return nil, fmt.Errorf("bench: open a meeting: %w", err)
+	}
+	return &sottoRoom{at: place{url: c.owner.URL, tls: c.lab.TLS, media: c.owner.HTTPS()}, meeting: m, tracks: map[string]string{}}, nil
+}
+
+// Local implements Server.
+func (c *cluster) Local() netip.Addr { return loopback }
+
+// PID implements Server.
+func (c *cluster) PID() int { return c.pid }
+
+// Profile implements Server.
+func (c *cluster) Profile() error { return errors.ErrUnsupported }
+
+// Gone implements Server. The channel is never closed: reading the usage of a node that has exited fails.
+func (c *cluster) Gone() <-chan struct{} { return nil }
+
+// Log implements Server.
+func (c *cluster) Log() string { return c.owner.Log() }
+
+// Stop implements Server.
+func (c *cluster) Stop() error { return c.lab.Close() }
