@@ -12,6 +12,7 @@ type Placement struct {
 	First    uint64 `metric:"first_total" help:"Endpoints that were the first of their conference and went to the shard with the fewest sessions."`
 	Together uint64 `metric:"together_total" help:"Endpoints placed on the shard that holds most of their conference."`
 	Spread   uint64 `metric:"spread_total" help:"Endpoints placed on the shard with the fewest sessions because their conference is large or its shard is fuller than others."`
+	Packed   uint64 `metric:"packed_total" help:"Endpoints that were the first of their conference and went to a lightly loaded shard that was in use."`
 	Cooler   uint64 `metric:"cooler_total" help:"Endpoints placed on another shard because the preferred one was busy."`
 }
 
@@ -49,6 +50,12 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 			best = i
 		}
 	}
+	if home < 0 {
+		if i := findLightShard(loads, together); i >= 0 {
+			count.Packed++
+			return i
+		}
+	}
 	near := home >= 0 && on[home] < together && loads[home].sessions-loads[any].sessions < 2*together
 	switch {
 	case near && (!spare || loads[home].busy < hot):
@@ -63,6 +70,22 @@ func choose(loads []load, on []int, together int, count *Placement) int {
 		count.Spread++
 	}
 	return best
+}
+
+// light is the utilization up to which a shard takes further conferences although others are idle.
+const light = 0.25
+
+// findLightShard returns the fullest shard that is in use and has room for another small conference,
+// or -1. Most of a light shard's cost is waking up, which conferences on one shard share. The limit
+// on sessions bounds the load of conferences that grow or start their media later.
+func findLightShard(loads []load, sessions int) int {
+	found := -1
+	for i, l := range loads {
+		if l.sessions > 0 && l.sessions < sessions && l.busy < light && (found < 0 || l.sessions > loads[found].sessions) {
+			found = i
+		}
+	}
+	return found
 }
 
 // sampleEvery is how often the threads' work is looked at, in nanoseconds, while there is anybody to place.

@@ -12,7 +12,10 @@ func TestChoose(t *testing.T) {
 		want  int
 		count Placement
 	}{
-		{"the first", []load{{2, 0}, {1, 0}, {3, 0}}, []int{0, 0, 0}, 1, Placement{First: 1}},
+		{"the first", []load{{2, 0.3}, {1, 0.3}, {3, 0.3}}, []int{0, 0, 0}, 1, Placement{First: 1}},
+		{"the first of an idle node", []load{{0, 0}, {0, 0}}, []int{0, 0}, 0, Placement{First: 1}},
+		{"the first joins the fullest light shard", []load{{0, 0}, {1, 0}, {3, 0.2}}, []int{0, 0, 0}, 2, Placement{Packed: 1}},
+		{"the first beside a light shard that is full", []load{{4, 0}, {0, 0}}, []int{0, 0}, 1, Placement{First: 1}},
 		{"small", []load{{3, 0}, {0, 0}}, []int{3, 0}, 0, Placement{Together: 1}},
 		{"where most are", []load{{1, 0}, {5, 0}}, []int{1, 3}, 1, Placement{Together: 1}},
 		{"large", []load{{4, 0}, {0, 0}}, []int{4, 0}, 1, Placement{Spread: 1}},

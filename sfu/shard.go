@@ -44,13 +44,21 @@ type shard struct {
 	heard  []level // since the last time control was told
 	tellAt int64   // when it is told again
 
-	media    uint64 // packets that have come in
-	mediaAt  int64  // when the last did, or what is for another shard crossed
-	lookedAt int64  // when nothing was left of what can wait
-	found    bool   // there was something of it until then
-	part     bool   // and this is what is left
-	pressing bool   // it cannot wait now
-	seeking  bool   // a session is about to find its way, and Node.unsettled has it
+	coalescer udp.Coalescer
+	polledAt  int64 // when the socket was read last
+
+	media   uint64 // packets that have come in
+	mediaAt int64  // when the last did, or what is for another shard crossed
+	asideState
+	seeking bool // a session is about to find its way, and Node.unsettled has it
+}
+
+// asideState is what a shard knows of its low-priority queue.
+type asideState struct {
+	lookedAt int64 // when the queue was last found empty
+	found    bool  // it held datagrams until then
+	part     bool  // some were read and more are left
+	pressing bool  // its datagrams cannot wait now
 }
 
 // open makes what the shard needs besides its socket.
@@ -58,6 +66,7 @@ func (s *shard) open(cands []transport.Candidate, cert tls.Certificate) error {
 	cfg := &s.node.cfg
 	s.pool = pktbuf.NewPool(cfg.Buffers)
 	s.router = forward.New(forward.Config{Observer: s, Warner: s, Pool: s.pool, Epoch: rtcp.NTP(s.node.epoch)})
+	s.coalescer.Interval = pollInterval
 	var err error
 	if s.dtls, err = handshake.NewPool(handshake.Config{Post: s.reply, Certificate: cert}); err != nil {
 		return err
@@ -95,16 +104,28 @@ const (
 	asideMost     = 4 * batchSize // in one go
 )
 
+// pollInterval is the longest that a packet waits in the socket of a shard that would otherwise wake
+// more than a thousand times a second.
+const pollInterval = int64(time.Millisecond)
+
 // run is the shard's thread: a batch in, from the network and from other shards, what is for those handed over at once, everything
 // else that it causes out, then what could wait and the timers, then sleep until there is more.
 func (s *shard) run() {
 	defer s.node.threads.Done()
 	batch := make([]udp.Datagram, batchSize)
 	slept := int64(0) // when, if it did since the last round
+	readable := true
 	for {
-		n := s.sock.Receive(batch)
+		n := 0
+		if readable {
+			n = s.sock.Receive(batch)
+		}
 		now := s.node.now()
+		s.polledAt = now
 		if slept != 0 {
+			if n > 0 {
+				s.coalescer.Observe()
+			}
 			s.asleep.Store(0)
 			s.waited.Add(now - slept)
 			slept = 0
@@ -135,8 +156,8 @@ func (s *shard) run() {
 		if stop {
 			break
 		}
-		if n == 0 {
-			slept = s.wait()
+		if readable = true; n < batchSize {
+			slept, readable = s.wait()
 		}
 	}
 	_ = s.sock.Close()
@@ -210,24 +231,25 @@ func (s *shard) publish() {
 	s.node.relayed.publish(s.index)
 }
 
-// wait sleeps until there is something to do, and returns since when. Who publishes looks at asleep afterwards, and here the links
+// wait sleeps until there is something to do, and returns since when and whether the socket may have datagrams. Who publishes looks at asleep afterwards, and here the links
 // are looked at after asleep is set: one of the two sees the other.
-func (s *shard) wait() int64 {
+func (s *shard) wait() (since int64, readable bool) {
 	now := s.node.now()
 	s.asleep.Store(now)
 	idle := s.inlet.empty()
 	for _, l := range s.in {
 		idle = idle && (l == nil || l.Empty())
 	}
-	if idle {
-		s.rest(now)
-	}
-	return now
+	return now, !idle || s.rest(now)
 }
 
 // rest sleeps until something is due or comes.
-func (s *shard) rest(now int64) {
+func (s *shard) rest(now int64) (readable bool) {
 	wait := s.sleep(now)
+	polls := s.coalescer.Polls(now)
+	if udp.Mute(s.sock, polls); polls {
+		wait = max(0, time.Duration(s.polledAt+pollInterval-now)) // timers too are at most an interval late
+	}
 	quiet := now-s.mediaAt > asidePatience
 	s.pressing = s.node.unsettled.Load() > 0 || quiet && !s.found
 	if !s.pressing {
@@ -240,7 +262,7 @@ func (s *shard) rest(now int64) {
 		}
 	}
 	s.sock.Heed(s.pressing)
-	s.sock.Wait(wait)
+	return s.sock.Wait(wait)
 }
 
 // busy returns how long the thread has worked, in nanoseconds. It may be called from any goroutine.

@@ -38,10 +38,10 @@ var Oversized = Exceptions{
 		"turn.Server":                      42,
 	},
 	Fields: map[string]int{
-		"bench/sfu.Result":              63,
+		"bench/sfu.Result":              59,
 		"sfu.Node":                      31,
 		"sfu.endpoint":                  36,
-		"sfu.shard":                     27,
+		"sfu.shard":                     26,
 		"sfu/bwe.control":               30,
 		"sfu/bwe.prober":                31,
 		"sfu/forward.Layer":             33,

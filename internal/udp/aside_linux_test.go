@@ -56,3 +56,26 @@ func TestAside(t *testing.T) {
 		t.Errorf("waited %v", time.Duration(waited))
 	}
 }
+
+// A muted socket keeps its datagrams until the timeout or a Wake, also after a pause.
+func TestMute(t *testing.T) {
+	s, c := listen(t, Config{Listen: loopback("127.0.0.1")}), listen(t, Config{Listen: loopback("127.0.0.1")})
+	batch := make([]Datagram, 4)
+	Mute(s, true)
+	for _, paused := range []bool{true, false} {
+		SetPaused([]*Socket{s}, paused)
+		s.Wait(-1)
+	}
+	say(c, s.LocalAddr(), 0x90, 96, 3)
+	const timeout = 5 * time.Millisecond
+	for range 2 { // the second wait follows an expired timer
+		begin := time.Now()
+		if ready := s.Wait(timeout); !ready || time.Since(begin) < timeout {
+			t.Errorf("the wait ended after %v, ready: %t", time.Since(begin), ready)
+		}
+	}
+	Mute(s, false)
+	if !s.Wait(-1) || s.Receive(batch) != 1 {
+		t.Error("the datagram does not end a wait after unmuting")
+	}
+}

@@ -74,7 +74,7 @@ func (w *waiter) followPause(s *Socket) {
 		return
 	}
 	w.paused = paused
-	w.watch(s.fd, !paused)
+	w.watch(s.fd, !w.muted && !paused)
 	if s.aside >= 0 {
 		w.watch(s.aside, w.heeds && !paused)
 	}

@@ -259,7 +259,8 @@ func (s *Socket) putLocal(c *control, local netip.Addr) int {
 	}
 	h := (*unix.Cmsghdr)(unsafe.Pointer(c))
 	data := unsafe.Add(unsafe.Pointer(c), unix.CmsgLen(0))
-	if s.inet6 {
+	// A dual-stack socket takes either form for IPv4. The kernel allocates memory for the longer one.
+	if s.inet6 && !local.Is4() {
 		h.Level, h.Type = unix.IPPROTO_IPV6, unix.IPV6_PKTINFO
 		h.SetLen(unix.CmsgLen(unix.SizeofInet6Pktinfo))
 		*(*unix.Inet6Pktinfo)(data) = unix.Inet6Pktinfo{Addr: local.As16(), Ifindex: scope(local)}

@@ -23,3 +23,6 @@ func ListenGroup(cfg Config, _ int) ([]*Socket, error) {
 	}
 	return []*Socket{s}, nil
 }
+
+// Mute changes nothing: every datagram ends a Wait.
+func Mute(*Socket, bool) {}

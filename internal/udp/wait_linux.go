@@ -23,7 +23,8 @@ type waiter struct {
 	look   func(fd uintptr) bool // bound once: a closure made for each wait would be an allocation
 	events [4]unix.EpollEvent
 	got    int
-	armed  bool // the timer is set
+	armed  bool // the timer is set, or has expired and is still readable
+	muted  bool // the socket does not end a wait
 	heeds  bool // what is aside, too
 	paused bool // Socket.paused, as the epoll instance knows it
 }
@@ -74,7 +75,7 @@ func (w *waiter) ready(fd uintptr) bool {
 	return n > 0
 }
 
-// set sets the timer, or stops it with a negative time.
+// set sets the timer, or stops it with a negative time. Either clears an expiry, so the timer is never read.
 func (w *waiter) set(d time.Duration) {
 	if d < 0 && !w.armed {
 		return
@@ -111,6 +112,17 @@ func (s *Socket) Heed(on bool) {
 	w.heeds = on
 }
 
+// Mute says whether datagrams are left in the socket until a Wait ends for another reason. At first
+// they are not.
+func Mute(s *Socket, on bool) {
+	w := &s.wait
+	if on == w.muted {
+		return
+	}
+	w.watch(s.fd, !on && !w.paused)
+	w.muted = on
+}
+
 // Wait sleeps until there is something to receive, but for what is aside (see Heed), somebody calls Wake, or the timeout has passed; a
 // negative timeout never passes. It tells whether a Receive is worthwhile, and after a wake-up alone it is not.
 func (s *Socket) Wait(timeout time.Duration) (ready bool) {
@@ -142,12 +154,9 @@ func (s *Socket) Wait(timeout time.Duration) (ready bool) {
 			// After the read: a Wake in between finds the flag still up and leaves the
 			// eventfd alone, but its caller's work was there before this Wait returns.
 			s.awake.Store(false)
-		case w.timer:
-			_, _, _ = unix.RawSyscall(unix.SYS_READ, uintptr(w.timer), uintptr(unsafe.Pointer(&s.woken[0])), uintptr(len(s.woken)))
-			w.armed = false
 		}
 	}
-	return ready
+	return ready || w.muted
 }
 
 // Wake ends the current or the next Wait, from any goroutine. Many calls before that

@@ -3,6 +3,7 @@ package forward
 import (
 	"math"
 
+	"github.com/sotto-edge/sotto/internal/prefetch"
 	"github.com/sotto-edge/sotto/internal/rtp"
 )
 
@@ -69,10 +70,20 @@ func (f *fan) add(leg *Leg, from *Layer) {
 func (f *fan) out(now int64) {
 	for _, l := range f.ready {
 		for _, leg := range l.track.legs {
+			prefetch.Object(&leg.peer)
+		}
+		for _, leg := range l.track.legs {
+			prefetch.Object(&leg.peer.turns)
+		}
+		for _, leg := range l.track.legs {
 			f.add(leg, l)
 		}
 	}
-	for _, p := range f.receivers {
+	for n := -prefetchStages; n < 0; n++ {
+		f.prefetchAhead(n)
+	}
+	for n, p := range f.receivers {
+		f.prefetchAhead(n)
 		for i := p.turns.first; i != 0; {
 			t := &f.turns[i-1]
 			t.leg.forward(t.from, now)

@@ -3,6 +3,7 @@ package forward
 import (
 	"math"
 
+	"github.com/sotto-edge/sotto/internal/prefetch"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
 	"github.com/sotto-edge/sotto/sfu/transport"
@@ -37,7 +38,8 @@ type Peer struct {
 	greetAt      int64 // when its legs begin, once it has connected
 	out          sender
 	skips        skips
-	turns        turns // while a Flush is under way
+	sent         prefetch.List // the memory that a packet to it needs
+	turns        turns         // while a Flush is under way
 
 	timer    int // place in the router's heap, -1: not in it
 	deadline int64
@@ -300,6 +302,7 @@ func (p *Peer) tick(now int64) int64 {
 	next = min(next, p.pump(now), p.sendDueParity(now), p.out.nextEcho()) // in this order: what leaves now may go again in a moment
 	if p.reportAt <= now {
 		p.reportAt = transport.Coarse(now + reportInterval - transport.Grain/2)
+		listMemory(p)
 		padIdleStreams(p, now)
 		if !p.sendReports(now) {
 			p.reportAt = now + reportInterval - now%reportInterval // all who have nothing to say wake the thread together

@@ -124,6 +124,7 @@ func (m *Mux) Media() uint64 { return m.counters.RTPIn + m.trunked }
 // Receive takes one batch of datagrams, which it may change in place.
 func (m *Mux) Receive(batch []udp.Datagram, now int64) {
 	m.now = now
+	prefetchBatch(m, batch)
 	for i := range batch {
 		d := &batch[i]
 		m.counters.Datagrams++

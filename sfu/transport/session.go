@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"errors"
 
+	"github.com/sotto-edge/sotto/internal/prefetch"
 	"github.com/sotto-edge/sotto/internal/rtp"
 	"github.com/sotto-edge/sotto/internal/stun"
 	"github.com/sotto-edge/sotto/internal/udp"
@@ -62,10 +63,14 @@ type Session struct {
 	// SRTP.
 	send, recv *srtp.Context
 	deaf       bool // nothing is opened any more
-	rtpOver    int
-	rtcpOver   int
-	header     rtp.Header
+	overhead
+	header rtp.Header
+
+	received prefetch.List // the memory that a received RTP packet needs
 }
+
+// overhead is the number of bytes that SRTP adds to a packet.
+type overhead struct{ rtpOver, rtcpOver int }
 
 type mode uint8
 

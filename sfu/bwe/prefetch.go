@@ -1,0 +1,19 @@
+package bwe
+
+import "github.com/sotto-edge/sotto/internal/prefetch"
+
+// ListMemory adds to a list the memory that e uses for every packet that is sent. e may be nil.
+func ListMemory(l *prefetch.List, e *Estimator) {
+	if e != nil {
+		prefetch.AddFields(l, &e.started, &e.sent)
+		prefetch.Add(l, &e.probe)
+		prefetch.AddFields(l, &e.interval, &e.rtt)
+	}
+}
+
+// PrefetchRecord requests the record of the next packet that is sent. e may be nil.
+func PrefetchRecord(e *Estimator) {
+	if e != nil && e.flight.ring != nil {
+		prefetch.Object(e.flight.slot(e.flight.next))
+	}
+}

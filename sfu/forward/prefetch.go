@@ -1,0 +1,62 @@
+package forward
+
+import (
+	"github.com/sotto-edge/sotto/internal/prefetch"
+	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/sfu/transport"
+)
+
+// listMemory notes where the state is that a packet to or from p needs. It runs with every report,
+// so the lists follow a change within a second; a stale list only costs time.
+func listMemory(p *Peer) {
+	if p.sess == nil {
+		return
+	}
+	p.sent = prefetch.List{}
+	transport.ListSendMemory(&p.sent, p.sess)
+	bwe.ListMemory(&p.sent, p.out.est)
+
+	var received prefetch.List
+	if p.twcc != nil {
+		prefetch.AddFields(&received, &p.router, &p.feedbackAt)
+		prefetch.Add(&received, &p.twcc.Skipped)
+	}
+	for _, t := range p.tracks[:min(len(p.tracks), 2)] {
+		prefetch.Add(&received, t)
+		prefetch.Add(&received, t.layers[0])
+	}
+	if len(p.in) > 0 {
+		prefetch.Add(&received, &p.in[0])
+	}
+	transport.SetReceiveMemory(p.sess, received)
+}
+
+// prefetchStages is the number of steps in which the state of a receiver is requested. Each step
+// reads addresses from memory that the step before it requested.
+const prefetchStages = 3
+
+// prefetchAhead runs one step for each of the receivers that follow the one at index i.
+func (f *fan) prefetchAhead(i int) {
+	if p := f.receiverAt(i + 3); p != nil {
+		prefetch.Object(p)
+		prefetch.Object(f.turns[p.turns.first-1].leg)
+	}
+	if p := f.receiverAt(i + 2); p != nil {
+		p.sent.Fetch()
+		if l := f.turns[p.turns.first-1].leg; l.stream != nil && len(l.codecs) > 0 && len(l.mid) > 0 {
+			prefetch.Object(l.stream)
+			prefetch.Object(&l.codecs[0])
+			prefetch.Object(&l.mid[0])
+		}
+	}
+	if p := f.receiverAt(i + 1); p != nil {
+		bwe.PrefetchRecord(p.out.est)
+	}
+}
+
+func (f *fan) receiverAt(i int) *Peer {
+	if i < 0 || i >= len(f.receivers) {
+		return nil
+	}
+	return f.receivers[i]
+}
