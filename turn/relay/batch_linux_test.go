@@ -418,6 +418,7 @@ func TestBatchAllocatesNothing(t *testing.T) {
 
 // When many come they gather, and none is lost, changed or overtaken by it; when they are few again nobody waits for more.
 func TestBatchGathers(t *testing.T) {
+	relay.SetHeavyLoad(t, 2) // which a busy machine sustains too
 	w := lay(t, batch(t, 1), lo4, lo4)
 	sent := uint64(0)
 	pass := func(n int) {

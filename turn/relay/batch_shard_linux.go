@@ -71,7 +71,7 @@ type mmsghdr struct {
 }
 
 func newShard(e *Batch, index int) (*shard, error) {
-	s := &shard{engine: e, index: index, sockets: map[int32]*socket{}}
+	s := &shard{engine: e, index: index, sockets: map[int32]*socket{}, pace: pace{threshold: heavyLoad}}
 	if err := s.wait.open(); err != nil {
 		return nil, err
 	}

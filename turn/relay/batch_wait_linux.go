@@ -9,28 +9,38 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// While few datagrams come, a shard waits for the next one. When there are many, it would be woken by each that finds it asleep, several
-// times a millisecond, and cut bursts into pieces: then it is deaf for a while, in which they gather.
+// Under a light load a shard wakes for every datagram. Under a sustained heavy load it polls instead,
+// so that one wake-up serves a larger batch. The window is longer than a video frame interval, so
+// that the burst of a single large frame does not delay the packets that follow it.
 const (
-	gathering = time.Millisecond // so much later does a packet leave at most
-	many      = 8                // datagrams in that time
-	judged    = 4 * gathering    // how long they are counted before it is said whether they are many
+	gathering  = time.Millisecond // between two polls, and so the longest delay that is added
+	loadWindow = 64 * gathering
 )
 
-// pace says whether many datagrams come.
+// heavyLoad is the number of messages per polling interval from which a shard polls. Tests lower it.
+var heavyLoad = 8
+
+// pace measures the load of a shard.
 type pace struct {
+	threshold int // heavyLoad
+
 	since time.Time
-	came  int // since then
-	many  bool
+	came  int // messages since then
+	heavy bool
 }
 
-// gathers says whether datagrams are to gather from now on.
+// gathers reports whether the next sleep is to last until the next poll. Polling ends at three
+// quarters of the load at which it starts.
 func (p *pace) gathers(now time.Time) bool {
-	if d := now.Sub(p.since); d >= judged {
-		p.many = p.came >= many*int(d/gathering)
+	if d := now.Sub(p.since); d >= loadWindow {
+		need := int64(p.threshold) * int64(d/gathering)
+		if p.heavy {
+			need -= need / 4
+		}
+		p.heavy = int64(p.came) >= need
 		p.since, p.came = now, 0
 	}
-	return p.many
+	return p.heavy
 }
 
 // waiter is the sleep of a shard. A thread that blocks in poll(2) by itself is one that Go's scheduler keeps looking after; so what is

@@ -5,31 +5,34 @@ import (
 	"time"
 )
 
-// Datagrams gather from when there have been many for a while until there no longer are; one burst after a long time is not many.
+// A shard polls under a sustained load only, and not because of the bursts of a light one.
 func TestPace(t *testing.T) {
-	var p pace
-	now := time.Unix(1, 0)
-	for i, x := range []struct {
-		after   time.Duration
-		came    int
-		gathers bool
+	p, now := pace{threshold: 8}, time.Unix(1, 0)
+	for _, c := range []struct {
+		name     string
+		every    time.Duration
+		messages int
+		polls    bool
 	}{
-		{0, 0, false},
-		{gathering, 100, false},
-		{2 * gathering, 100, false},
-		{gathering, 0, true},
-		{gathering, 100, true}, // judged after four
-		{3 * gathering, 0, true},
-		{4 * gathering, 4*many - 1, false},
-		{4 * gathering, 4 * many, true},
-		{4 * gathering, 0, false},
-		{time.Hour, 1000, false},
-		{4 * gathering, 1000, true},
+		{"frames of 100 packets", 33 * time.Millisecond, 100, false},
+		{"just below the threshold", time.Millisecond, 7, false},
+		{"at the threshold", time.Millisecond, 8, true},
+		{"slightly less", time.Millisecond, 7, true},
+		{"light again", time.Millisecond, 5, false},
 	} {
-		now = now.Add(x.after)
-		p.came += x.came
-		if got := p.gathers(now); got != x.gathers {
-			t.Errorf("%d: %t", i, got)
+		for elapsed := time.Duration(0); elapsed < time.Second; elapsed += c.every {
+			now = now.Add(c.every)
+			p.came += c.messages
+			if got := p.gathers(now); got != c.polls && elapsed > 2*loadWindow {
+				t.Fatalf("%s: polling is %t after %v", c.name, got, elapsed)
+			}
 		}
 	}
+}
+
+// SetHeavyLoad changes the load from which the engines of a test poll.
+func SetHeavyLoad(t *testing.T, messages int) {
+	old := heavyLoad
+	heavyLoad = messages
+	t.Cleanup(func() { heavyLoad = old })
 }
