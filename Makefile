@@ -36,7 +36,8 @@ SOAKTIME ?= 10m
 # `make compare`: runs per server and scenario, seconds per run, the report
 # file, and further flags (`-scenarios fan,idle -servers sotto,bare-pion`).
 COMPARE_RUNS    ?= 3
-COMPARE_SECONDS ?= 20
+COMPARE_SECONDS ?= 10
+COMPARE_RELEASE ?= 996f668
 COMPARE_REPORT  ?= bin/compare.html
 COMPARE_FLAGS   ?=
 
@@ -120,8 +121,15 @@ compare: build
 	@scripts/deps.sh compare || echo "compare: Janus and coturn may be left out" >&2
 	$(GO) build -o bin/sotto-peer ./bench/peer
 	$(GO) build -o bin/sotto-compare ./bench/compare
-	@exec bin/sotto-compare -sotto $(BIN) -peer bin/sotto-peer -runs $(COMPARE_RUNS) -seconds $(COMPARE_SECONDS) \
+	@$(MAKE) --no-print-directory bin/sotto-$(COMPARE_RELEASE)
+	@exec bin/sotto-compare -sotto $(BIN) -release bin/sotto-$(COMPARE_RELEASE) -peer bin/sotto-peer -runs $(COMPARE_RUNS) -seconds $(COMPARE_SECONDS) \
 	  -report $(COMPARE_REPORT) -results bin/compare.jsonl $(COMPARE_FLAGS)
+
+# The baseline of `make compare`, built from the repository's history.
+bin/sotto-$(COMPARE_RELEASE):
+	@set -e; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
+	  git archive -o "$$source/source.tar" $(COMPARE_RELEASE); tar -xf "$$source/source.tar" -C "$$source"; \
+	  $(GO) build -C "$$source" -buildvcs=false -o $(CURDIR)/$@ ./cmd/sotto
 
 ## help: print this list
 help:

@@ -103,7 +103,7 @@ func TestRelay(t *testing.T) {
 	asked, err := os.ReadFile(log)
 	want := ""
 	for _, engine := range []string{"batch", "auto"} {
-		want += "bench turn -engine " + engine + " -beside coturn -runs 5 -families ipv4 -orders interleaved,bursts -duration 2s -json\n"
+		want += "bench turn -engine " + engine + " -beside coturn -runs 3 -families ipv4 -orders interleaved,bursts -sizes 1200 -frames 0 -duration 1s -json\n"
 	}
 	if err != nil || string(asked) != want {
 		t.Errorf("%q, %v", asked, err)
@@ -126,6 +126,34 @@ func TestRelay(t *testing.T) {
 	}
 }
 
+// N8: the earlier release is a baseline in the same rotation, and only our build runs protected.
+func TestRelease(t *testing.T) {
+	const script = `#!/bin/sh
+case "$*" in
+*-protected*) cpu=12000 ;;
+*"-server old"*) cpu=10000 ;;
+*) cpu=6000 ;;
+esac
+echo "{\"server_cpu_ns_per_packet\":$cpu,\"forwarded_ratio\":1}"
+`
+	binary := filepath.Join(t.TempDir(), "sotto")
+	if err := os.WriteFile(binary, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	var out, progress bytes.Buffer
+	if err := run(t.Context(), []string{"-sotto", binary, "-release", "old", "-runs", "1", "-scenarios", "pairs,protected"}, &out, &progress); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{"ratio_release=0.600 scenario=pairs\n", "ratio_release=1.200 scenario=protected\n", "ratio_bare_pion=1.000 scenario=pairs\n"} {
+		if !strings.Contains(out.String(), line) {
+			t.Errorf("%q is missing:\n%s", line, out.String())
+		}
+	}
+	if strings.Contains(progress.String(), "protected, bare-pion") {
+		t.Errorf("a peer was measured with end-to-end encryption:\n%s", progress.String())
+	}
+}
+
 func TestParse(t *testing.T) {
 	for _, args := range [][]string{{"-runs", "0"}, {"-seconds", "0"}, {"-scenarios", "none"}, {"-servers", "sotto,none"}, {"more"}, {"-x"}} {
 		if _, err := parse(args, &bytes.Buffer{}); err == nil {
@@ -133,14 +161,14 @@ func TestParse(t *testing.T) {
 		}
 	}
 	o, err := parse(nil, &bytes.Buffer{})
-	if err != nil || len(o.scenarios) != len(scenarios)+1 || len(o.servers) != 4 || o.runs != 3 || o.seconds != 20 {
+	if err != nil || len(o.scenarios) != 7 || len(o.servers) != 3 || o.runs != 3 || o.seconds != 10 {
 		t.Errorf("%+v, %v", o, err)
 	}
 }
 
 // The strictest of what is aimed at counts, as far as the peers were measured.
 func TestLimit(t *testing.T) {
-	fan := scenarios[0]
+	fan := scenario{name: "fan", rows: []row{{value: perPacket, ofBare: 0.6, ofJanus: 0.42}}}
 	of := func(ns float64) []*sfu.Result { return []*sfu.Result{{ServerCPUNSPerPacket: ns}} }
 	tab := &table{options: options{servers: servers}, cells: map[cell][]*sfu.Result{{"fan", target.Sotto}: of(11_000)}}
 	if _, known := tab.met(fan, fan.rows[0]); known {
@@ -173,8 +201,12 @@ func TestMedian(t *testing.T) {
 // Every load of the comparison is one of the bench.
 func TestScenarios(t *testing.T) {
 	for _, s := range scenarios {
+		load := s.load
+		if load == "" {
+			load = s.name
+		}
 		c := sfu.Command{
-			Scenario: s.name, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
+			Scenario: load, Rooms: -1, Publishers: -1, Receivers: -1, VideoBitrate: -1, FPS: 30, Audio: true, Joining: -1, Over: -1, Duration: 1e9,
 		}
 		if err := c.Validate(); err != nil {
 			t.Errorf("%s: %v", s.name, err)

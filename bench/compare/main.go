@@ -1,5 +1,5 @@
-// Command compare benchmarks Sotto and other servers in one run: the SFU against both variants of
-// the pion SFU (bench/peer) and Janus, and the TURN relay against coturn.
+// Command compare benchmarks Sotto and other servers in one run: the SFU against an earlier
+// release, both variants of the pion SFU (bench/peer) and Janus, and the TURN relay against coturn.
 // docs/performance.md describes the method.
 //
 // Each measurement is a separate `sotto bench sfu` process with a fresh server. The servers
@@ -10,6 +10,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,12 +33,22 @@ import (
 	"github.com/sotto-edge/sotto/internal/netns"
 )
 
+// release is the Sotto binary that -release names.
+const release = "release"
+
 // servers are compared in this order.
-var servers = []string{target.Sotto, target.BarePion, target.PlainPion, target.Janus}
+var servers = []string{target.Sotto, release, target.BarePion, target.PlainPion, target.Janus}
+
+// The defaults fit into 15 minutes. Bare pion is the fastest of the other servers.
+const (
+	defaultServers   = "sotto,release,bare-pion"
+	defaultScenarios = "pairs,audio,fan,meeting,fan-8m,protected,turn"
+)
 
 // options are the command line.
 type options struct {
 	sotto, peer string
+	release     string
 	runs        int
 	seconds     int
 	scenarios   []string
@@ -61,12 +72,21 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		return err
 	}
 	var missing []string
+	if o.release == "" && slices.Contains(o.servers, release) {
+		missing = append(missing, "no earlier release is compared: -release is not set")
+		o.servers = slices.DeleteFunc(o.servers, func(s string) bool { return s == release })
+	}
 	if slices.Contains(o.servers, target.Janus) {
 		if err := target.Missing(target.Janus); err != nil {
 			missing = append(missing, fmt.Sprintf("Janus is not compared: %v", err))
 			o.servers = slices.DeleteFunc(o.servers, func(s string) bool { return s == target.Janus })
 		} else if done, err := netns.Enter(); done || err != nil {
 			return err // all of it runs again in a network namespace
+		}
+	}
+	if slices.Contains(o.scenarios, "fan") {
+		if err := netns.Possible(); err != nil {
+			missing = append(missing, fmt.Sprintf("1 to 50 runs over loopback instead of veth: %v", err))
 		}
 	}
 	if slices.Contains(o.scenarios, relaying) {
@@ -110,10 +130,11 @@ func parse(args []string, errs io.Writer) (options, error) {
 	set.SetOutput(errs)
 	set.StringVar(&o.sotto, "sotto", "bin/sotto", "the sotto binary")
 	set.StringVar(&o.peer, "peer", "bin/sotto-peer", "the pion SFU (go build ./bench/peer)")
+	set.StringVar(&o.release, "release", "", "the sotto binary of an earlier release")
 	set.IntVar(&o.runs, "runs", 3, "runs per server and scenario")
-	set.IntVar(&o.seconds, "seconds", 20, "duration of each run in seconds")
-	list := set.String("scenarios", strings.Join(names, ","), "scenarios to run")
-	who := set.String("servers", strings.Join(servers, ","), "servers to compare")
+	set.IntVar(&o.seconds, "seconds", 10, "duration of each run in seconds")
+	list := set.String("scenarios", defaultScenarios, "scenarios to run, of "+strings.Join(names, ","))
+	who := set.String("servers", defaultServers, "servers to compare, of "+strings.Join(servers, ","))
 	set.StringVar(&o.report, "report", "", "file for an HTML report with charts")
 	set.StringVar(&o.results, "results", "", "file to which each result is appended as one line of JSON")
 	if err := set.Parse(args); err != nil {
@@ -157,7 +178,7 @@ func (t *table) measure(ctx context.Context, progress io.Writer) error {
 				server := who[(turn+i)%len(who)]
 				n++
 				begin := time.Now()
-				r, err := t.one(ctx, s.name, server)
+				r, err := t.one(ctx, s, server)
 				if ctx.Err() != nil {
 					return ctx.Err()
 				}
@@ -176,11 +197,28 @@ func (t *table) measure(ctx context.Context, progress io.Writer) error {
 	return nil
 }
 
+// arguments returns the command line of one measurement.
+func (t *table) arguments(s scenario, server string) []string {
+	name, flags := server, s.flags
+	switch server {
+	case release:
+		name, flags = target.Sotto, slices.Concat(flags, []string{"-server", t.release})
+	case target.Sotto:
+		flags = slices.Concat(flags, s.ownFlags)
+	}
+	if s.veth && netns.Possible() == nil {
+		flags = slices.Concat(flags, []string{"-veth"})
+	}
+	return append([]string{
+		"bench", "sfu", "-scenario", cmp.Or(s.load, s.name), "-target", name, "-json",
+		"-duration", fmt.Sprintf("%ds", t.seconds), "-warmup", "1s", "-peer", t.peer,
+	}, flags...)
+}
+
 // one runs one measure.
-func (t *table) one(ctx context.Context, scenario, server string) (*sfu.Result, error) {
+func (t *table) one(ctx context.Context, s scenario, server string) (*sfu.Result, error) {
 	var out, errs bytes.Buffer
-	c := exec.CommandContext(ctx, t.sotto, "bench", "sfu", "-scenario", scenario, "-target", server, "-json",
-		"-duration", fmt.Sprintf("%ds", t.seconds), "-peer", t.peer)
+	c := exec.CommandContext(ctx, t.sotto, t.arguments(s, server)...)
 	c.Stdout, c.Stderr = &out, &errs
 	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) } // it stops its server
 	if err := c.Run(); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // names are how the page calls the servers.
 var names = map[string]string{
-	target.Sotto: "Sotto", target.BarePion: "bare pion", target.PlainPion: "plain pion", target.Janus: "Janus",
+	target.Sotto: "Sotto", release: "earlier release", target.BarePion: "bare pion", target.PlainPion: "plain pion", target.Janus: "Janus",
 }
 
 // page is the report.
@@ -51,7 +51,7 @@ func (t *table) pageMedia(p *report.Page) {
 	packets := scenariosWith(t.measured(), "CPU per packet")
 	p.Charts = append(p.Charts,
 		t.chart("Server CPU per forwarded packet", "µs", packets, 0),
-		t.latency(packets))
+		t.latency(slices.DeleteFunc(slices.Clone(packets), func(s scenario) bool { return s.noPeers }))) // encrypted frames carry no timestamp
 	if fan := scenariosWith(t.measured(), "memory per receive-only leg"); len(fan) > 0 {
 		p.Charts = append(p.Charts, t.chart("Memory per receive-only leg", "kB", fan, 2))
 	}

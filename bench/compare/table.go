@@ -21,6 +21,12 @@ type scenario struct {
 	name, title string
 	rows        []row
 	alone       bool // only ours is measured
+	noPeers     bool // only ours and the earlier release are
+
+	load     string   // the scenario of `sotto bench sfu`; empty: name
+	flags    []string // for every server
+	ownFlags []string // for ours only
+	veth     bool
 }
 
 // row is one figure of a scenario.
@@ -31,31 +37,44 @@ type row struct {
 	ratio bool // its ratios are printed as those of the scenario
 
 	// What is aimed at: shares of the peers' figures, or a value. 0: nothing.
-	ofBare, ofJanus, most float64
-	better                string // in words, where there is more to want
+	ofRelease, ofBare, ofJanus, most float64
 }
 
 // late is compared in every load, and aimed at in one.
 var late = row{name: "latency p99", unit: "ms", value: func(r *sfu.Result) float64 { return r.LatencyP99 * 1e3 }, ofBare: 0.5}
 
+var medianLatency = row{name: "latency p50", unit: "ms", value: func(r *sfu.Result) float64 { return r.LatencyP50 * 1e3 }}
+
 var perPacket = func(r *sfu.Result) float64 { return r.ServerCPUNSPerPacket / 1e3 }
 
-// scenarios are those of the issue's table of targets, in its order.
+// scenarios are the loads of docs/performance.md, in its order.
 var scenarios = []scenario{
-	{name: "fan", title: "1 to 50, 1 Mbit/s", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofBare: 0.6, ofJanus: 0.42, better: "towards 0.4 of bare pion, 0.28 of Janus"},
+	{name: "pairs", title: "20 rooms of 2", rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.65},
+		medianLatency,
+	}},
+	{name: "audio", title: "audio, 3 to 60", rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.75},
+	}},
+	{name: "fan", title: "1 to 50, 1 Mbit/s", veth: true, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.8},
 		{name: "CPU in user space", unit: "µs", value: func(r *sfu.Result) float64 { return r.ServerUserNSPerPacket / 1e3 }, most: 4},
-		{name: "memory per receive-only leg", unit: "kB", value: func(r *sfu.Result) float64 { return r.RSSPerLeg / 1e3 }, most: 100, better: "towards 40"},
+		{name: "memory per receive-only leg", unit: "kB", value: func(r *sfu.Result) float64 { return r.RSSPerLeg / 1e3 }, most: 70},
 	}},
 	{name: "meeting", title: "10 × 10, 1 Mbit/s", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofBare: 0.5, better: "towards 0.32"},
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 0.85},
+		medianLatency,
 		late,
 	}},
 	{name: "fan-4m", title: "1 to 20, 4 Mbit/s", rows: []row{
 		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofJanus: 0.4},
 	}},
 	{name: "fan-8m", title: "1 to 50, 8 Mbit/s", rows: []row{
-		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofBare: 0.35, better: "towards 0.22"},
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true, ofRelease: 1, ofBare: 0.35},
+	}},
+	// The earlier release carries the same media without end-to-end encryption and without a standby.
+	{name: "protected", title: "10 × 10, E2EE and standby", load: "meeting", flags: []string{"-burst"}, ownFlags: []string{"-protected"}, noPeers: true, rows: []row{
+		{name: "CPU per packet", unit: "µs", value: perPacket, ratio: true},
 	}},
 	{name: "idle", title: "100 idle connections", rows: []row{
 		{name: "CPU, of one core", unit: "%", value: func(r *sfu.Result) float64 { return r.ServerCPURatio * 100 }, ratio: true, most: 2},
@@ -69,10 +88,10 @@ var scenarios = []scenario{
 
 // of returns which of the servers are measured under the load.
 func (s scenario) of(list []string) []string {
-	if !s.alone {
+	if !s.alone && !s.noPeers {
 		return list
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name != target.Sotto })
+	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name != target.Sotto && (s.alone || name != release) })
 }
 
 // brief says one measure in a line.
@@ -146,7 +165,7 @@ func (t *table) ratio(s scenario, r row, peer string) (float64, bool) {
 // limit is the most that our figure may be; 0: nothing is aimed at, or what it is a share of was not measured.
 func (t *table) limit(s scenario, r row) float64 {
 	limit := r.most
-	for peer, share := range map[string]float64{target.BarePion: r.ofBare, target.Janus: r.ofJanus} {
+	for peer, share := range map[string]float64{release: r.ofRelease, target.BarePion: r.ofBare, target.Janus: r.ofJanus} {
 		if f := t.figure(s, r, peer); share > 0 && f.n > 0 && (limit == 0 || share*f.median < limit) {
 			limit = share * f.median
 		}
@@ -157,6 +176,9 @@ func (t *table) limit(s scenario, r row) float64 {
 // aim says what is aimed at.
 func (r row) aim() string {
 	var parts []string
+	if r.ofRelease > 0 {
+		parts = append(parts, fmt.Sprintf("%g of the earlier release", r.ofRelease))
+	}
 	if r.ofBare > 0 {
 		parts = append(parts, fmt.Sprintf("%g of bare pion", r.ofBare))
 	}
@@ -166,11 +188,7 @@ func (r row) aim() string {
 	if r.most > 0 {
 		parts = append(parts, fmt.Sprintf("%g %s", r.most, r.unit))
 	}
-	text := strings.Join(parts, " and ")
-	if r.better != "" {
-		text += "; " + r.better
-	}
-	return text
+	return strings.Join(parts, " and ")
 }
 
 // met says whether our figure is within what is aimed at; known: both are there.

@@ -27,6 +27,12 @@ func TestScenarios(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, l, err)
 		}
 	}
+	for name, paced := range map[string]bool{"pairs": true, "fan": true, "meeting": true, "fan-8m": false} {
+		c := scenario(name)
+		if l, _ := c.load(); l.paced != paced {
+			t.Errorf("%s is paced: %t", name, l.paced)
+		}
+	}
 	c := scenario("meeting")
 	c.Rooms, c.Publishers, c.Receivers = 3, 4, 2
 	l, err := c.load()
@@ -78,6 +84,8 @@ func TestValidate(t *testing.T) {
 		"nothing":          func(c *Command) { c.VideoBitrate, c.Audio = 0, false },
 		"tiny pictures":    func(c *Command) { c.VideoBitrate = 1000 },
 		"no time":          func(c *Command) { c.Duration = time.Millisecond },
+		"paced bursts":     func(c *Command) { c.Paced, c.Burst = true, true },
+		"protected peer":   func(c *Command) { c.Protected, c.Target = true, "janus" },
 		"nobody joins":     func(c *Command) { c.Joining = 0 },
 	} {
 		c := good

@@ -107,6 +107,18 @@ func TestRun(t *testing.T) {
 	}
 }
 
+// A protected load has end-to-end encryption and a standby, or fails.
+func TestProtected(t *testing.T) {
+	suite.Require(t, suite.Tools)
+	c := scenario("meeting")
+	c.Publishers, c.Protected, c.Server = 3, true, suite.Binary(t)
+	got := figures(t, c)
+	whole(t, got, 2, "latency_seconds_p50", "latency_seconds_p99", "residence_seconds_p99")
+	if got["protected"] != true || got["paced"] != false {
+		t.Errorf("protected: %v, paced: %v", got["protected"], got["paced"])
+	}
+}
+
 // Who receives nothing has no latency, and the page says what there is.
 func TestIdle(t *testing.T) {
 	suite.Require(t, suite.Tools)

@@ -75,11 +75,16 @@ type Result struct {
 	Lines []LineResult `json:"lines,omitempty"` // of receivers behind lines that change
 
 	// For the report.
-	load                                                      load
+	load load
+	samples
+	lines    []*line
+	timeline []moment
+	storm    storm
+}
+
+// samples are the distributions behind the quantiles.
+type samples struct {
 	latencies, stays, sounds, joins, pictures, shares, others quantile.Samples
-	lines                                                     []*line
-	timeline                                                  []moment
-	storm                                                     storm
 }
 
 // storm is how the joins went when they were spread over a time, in seconds from its beginning.

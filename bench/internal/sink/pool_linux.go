@@ -38,6 +38,7 @@ type Pool struct {
 
 	// Of the thread.
 	messages [sinkBatch]message
+	sources  [sinkBatch]unix.RawSockaddrInet4
 	vectors  [sinkBatch]unix.Iovec
 	control  [sinkBatch][timestampSize]byte
 	buffer   []byte
@@ -58,6 +59,8 @@ func NewPool(every uint16) *Pool {
 		s.vectors[i].SetLen(sinkDatagram)
 		s.messages[i].header.Iov = &s.vectors[i]
 		s.messages[i].header.SetIovlen(1)
+		s.messages[i].header.Name = (*byte)(unsafe.Pointer(&s.sources[i]))
+		s.messages[i].header.Namelen = unix.SizeofSockaddrInet4
 		s.messages[i].header.Control = &s.control[i][0]
 	}
 	s.work.Go(s.run)
@@ -145,7 +148,7 @@ func (s *Pool) empty(k *Sink) {
 				k.guard.take(b)
 			}
 			if k.account.take(b, at) {
-				k.hand(b)
+				k.hand(b, &s.sources[i])
 			}
 		}
 		if int(n) < sinkBatch {

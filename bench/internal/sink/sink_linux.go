@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -19,18 +20,25 @@ import (
 type Sink struct {
 	pool  *Pool
 	addr  *net.UDPAddr
-	in    chan []byte
+	in    chan datagram
 	ended chan struct{}
 	lost  atomic.Uint64     // datagrams that pion was too slow for
 	left  [128]atomic.Int64 // when the last packet of a payload type was handed to the kernel
 
-	mu      sync.Mutex // of what follows
-	fd      int        // -1: closed
-	server  netip.AddrPort
-	via     func(server netip.AddrPort) (netip.AddrPort, error)
-	turns   *Turns
-	account account
-	guard   *guard // nil: nobody looks at indices
+	mu       sync.Mutex // of what follows
+	fd       int        // -1: closed
+	server   netip.AddrPort
+	standbys bool // the socket is not connected, and reaches other nodes too
+	via      func(server netip.AddrPort) (netip.AddrPort, error)
+	turns    *Turns
+	account  account
+	guard    *guard // nil: nobody looks at indices
+}
+
+// datagram is one that the client is to read.
+type datagram struct {
+	data []byte
+	from netip.AddrPort
 }
 
 // Open makes a socket on an address of this machine. Until Connect, nothing comes in by it, and what is sent is lost.
@@ -39,7 +47,7 @@ func (s *Pool) Open(local netip.Addr, own uint32) (*Sink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bench: socket: %w", err)
 	}
-	k := &Sink{pool: s, in: make(chan []byte, sinkQueue), ended: make(chan struct{}), fd: fd, account: account{own: own, every: s.every}}
+	k := &Sink{pool: s, in: make(chan datagram, sinkQueue), ended: make(chan struct{}), fd: fd, account: account{own: own, every: s.every}}
 	if err := k.setUp(local); err != nil {
 		return nil, errors.Join(fmt.Errorf("bench: socket: %w", err), unix.Close(fd))
 	}
@@ -95,6 +103,13 @@ func (k *Sink) Connect(server netip.AddrPort, l Layout) error {
 	return nil
 }
 
+// ConnectToCluster is Connect for a server with standbys, whose connectivity checks must be answered too.
+func (k *Sink) ConnectToCluster(owner netip.AddrPort, l Layout) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.server, k.account.layout, k.standbys = owner, l, true
+}
+
 // Via has the socket reach the server through something else, which nobody behind it notices. It is for before Connect.
 func (k *Sink) Via(find func(server netip.AddrPort) (netip.AddrPort, error)) {
 	k.mu.Lock()
@@ -110,9 +125,14 @@ func (k *Sink) Watch(t *Turns) {
 }
 
 // hand gives pion a datagram. The lock is held.
-func (k *Sink) hand(b []byte) {
+func (k *Sink) hand(b []byte, source *unix.RawSockaddrInet4) {
+	from := k.server
+	if k.standbys {
+		port := binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, source.Port))
+		from = netip.AddrPortFrom(netip.AddrFrom4(source.Addr), port)
+	}
 	select {
-	case k.in <- append([]byte(nil), b...):
+	case k.in <- datagram{append([]byte(nil), b...), from}:
 	default:
 		k.lost.Add(1)
 	}
@@ -122,10 +142,7 @@ func (k *Sink) hand(b []byte) {
 func (k *Sink) ReadFromAddrPort(b []byte) (int, netip.AddrPort, error) {
 	select {
 	case d := <-k.in:
-		k.mu.Lock()
-		server := k.server
-		k.mu.Unlock()
-		return copy(b, d), server, nil
+		return copy(b, d.data), d.from, nil
 	case <-k.ended:
 		return 0, netip.AddrPort{}, io.EOF
 	}
@@ -138,7 +155,7 @@ func (k *Sink) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if k.fd < 0 {
 		return 0, net.ErrClosed
 	}
-	if to != k.server {
+	if to != k.server && !(k.standbys && to.Addr().IsLoopback() && to.Addr().Is4()) {
 		return len(b), nil
 	}
 	now := time.Now().UnixNano()
@@ -148,7 +165,11 @@ func (k *Sink) WriteToAddrPort(b []byte, to netip.AddrPort) (int, error) {
 	if len(b) > 1 && b[0]>>6 == 2 && !rtp.IsRTCP(b) {
 		k.left[b[1]&0x7f].Store(now)
 	}
-	if err := unix.Send(k.fd, b, 0); err != nil && !errors.Is(err, unix.ECONNREFUSED) && !errors.Is(err, unix.EAGAIN) {
+	var address unix.Sockaddr
+	if k.standbys {
+		address = &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())}
+	}
+	if err := unix.Sendto(k.fd, b, 0, address); err != nil && !errors.Is(err, unix.ECONNREFUSED) && !errors.Is(err, unix.EAGAIN) {
 		return 0, err
 	}
 	return len(b), nil

@@ -27,6 +27,7 @@ server.max_connections_per_source = 0
 cluster.placement = "entry"
 media.max_participants = %[1]d
 media.loudest = %[1]d
+media.public_addresses = ["127.0.0.1"]
 `, max(100, c.People))})
 	if err != nil {
 		return nil, fmt.Errorf("bench: start the cluster: %w", err)
@@ -53,7 +54,7 @@ func (c *cluster) Open(ctx context.Context) (Room, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bench: open a meeting: %w", err)
 	}
-	return &sottoRoom{at: place{url: c.owner.URL, tls: c.lab.TLS, media: c.owner.HTTPS()}, meeting: m, tracks: map[string]string{}}, nil
+	return &sottoRoom{at: place{url: c.owner.URL, tls: c.lab.TLS, media: netip.AddrPortFrom(loopback, c.owner.Ports.HTTPS), cluster: true}, meeting: m, tracks: map[string]string{}}, nil
 }
 
 // Local implements Server.

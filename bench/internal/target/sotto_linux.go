@@ -36,6 +36,8 @@ type place struct {
 	url   string
 	tls   *tls.Config
 	media netip.AddrPort
+
+	cluster bool // standbys have media ports of their own
 }
 
 // ticket is a room of an appliance in words.
@@ -159,7 +161,9 @@ func (r *sottoRoom) Join(ctx context.Context, cfg SeatConfig) (Seat, error) {
 		return nil, err
 	}
 	k.Watch(cfg.Turns)
-	if err := k.Connect(r.at.media, offered); err != nil {
+	if r.at.cluster {
+		k.ConnectToCluster(r.at.media, offered)
+	} else if err := k.Connect(r.at.media, offered); err != nil {
 		return nil, errors.Join(err, k.Close())
 	}
 	own := client.Config{
