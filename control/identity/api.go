@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/control/identity/scim"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -40,6 +41,9 @@ func (s *Service) routes() http.Handler {
 	s.registerAdministration(api)
 	directory{s}.register(api)
 	groups{s}.register(api)
+	directoryConnections{s}.register(api)
+	userImports{s}.register(api)
+	mux.Handle(scim.Prefix+"/", scimServer{service: s})
 	registerSingleSignOn(s, api, mux)
 	lists{s}.register(api)
 	featureSwitches{s}.register(api)

@@ -96,6 +96,8 @@ type Service struct {
 	retention *store.RetentionClock
 	turn      sync.Mutex // who has it runs a transaction: those of one process would only be in each other's way
 	told      bool       // the transaction has news; of who has the turn
+
+	directoriesChanged run.Bell // wakes the scheduler of LDAP synchronization
 }
 
 // Open opens a service, and makes its first organisation if there is none.
@@ -126,6 +128,7 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 	}
 	s.group = run.NewGroup(context.WithoutCancel(ctx))
 	s.group.Go("identity housekeeping", s.keep)
+	s.group.Go("directory scheduler", ldapSync{s}.schedule)
 	if cfg.Shared {
 		s.group.Go("identity news", s.listen)
 	}
@@ -160,6 +163,10 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.
 // secrets are refused there, and a proof has to be for the body, too.
 func (s *Service) Open() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isSCIMRequest(r) {
+			scimServer{service: s, unprotected: true}.ServeHTTP(w, r)
+			return
+		}
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 		if err != nil {
 			problem.New(http.StatusRequestEntityTooLarge, "the request body is too large or incomplete", "").Write(w)
@@ -281,6 +288,9 @@ func (s *Service) Tidy(ctx context.Context) error {
 			return err
 		}
 		if _, err := tx.Exec(deleteExpiredGrants, store.Micros(now)); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(dropExpiredUserImports, store.Micros(now)); err != nil {
 			return err
 		}
 		before := store.Micros(now.Add(-remembered))

@@ -110,7 +110,7 @@ func (m ssoAccounts) isInGroup(value string) bool { return slices.Contains(m.use
 
 // findProvisioned returns the account that a directory of the provider has created for the user, or store.ErrNone.
 func (m ssoAccounts) findProvisioned() (accountRow, error) {
-	return accountRow{}, store.ErrNone
+	return findProvisionedAccount(m.tx, m.provider.id, m.user.DirectoryID)
 }
 
 // match changes nothing.
