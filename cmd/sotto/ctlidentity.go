@@ -36,6 +36,7 @@ type identityCommands struct {
 	} `cmd:"" help:"Manage accounts."`
 	Groups       groupCommands       `cmd:"" help:"Manage groups of accounts, which policies can name."`
 	Factors      factorCommands      `cmd:"" help:"Manage second factors: authenticator apps and passkeys."`
+	SSO          ssoCommands         `cmd:"" name:"sso" help:"Manage single sign-on through OIDC and SAML identity providers."`
 	Bots         botCommands         `cmd:"" help:"Manage bots."`
 	Integrations integrationCommands `cmd:"" help:"Manage integrations, which act for users through the API gateway."`
 	Devices      struct {

@@ -244,6 +244,9 @@ func (f factorSignIn) findPasskeyOwner(tx *store.Tx, response []byte, e *entry) 
 		return "", err
 	}
 	e.Organisation, e.Actor = a.organisation, a.id
+	if err := checkLocalSignIn(tx, a, *e); err != nil {
+		return "", err
+	}
 	if local, err := hasPassword(tx, account); err != nil || local {
 		return account, err
 	}

@@ -85,6 +85,9 @@ func (s *Service) signIn(ctx context.Context, key token.ProofKey, in wire.SignIn
 		return out, s.answer(ctx, refuse(e, CausePassword, signInFailed()))
 	}
 	err = s.update(ctx, func(tx *store.Tx) (err error) {
+		if err := checkLocalSignIn(tx, a, e); err != nil {
+			return err
+		}
 		out, err = signInFlows{s}.finish(tx, authentication{account: a.id, thumbprint: key.Thumbprint(), deviceName: name})
 		if err == nil && out.Session == nil && !multiStep {
 			return refuse(e, causeSingleFactor, errSecondFactorRequired("the account needs a second factor"))

@@ -84,15 +84,28 @@ func (f ssoFlows) register(api huma.API, mux *http.ServeMux) {
 			}
 			return give(f.beginSignedIn(ctx, p, ssoTest, in.Body.Origin))
 		})
-	huma.Register(api, operation("upload-sso-part", http.MethodPost, "/v1/sso/parts", "Upload a leading part of a large response", device, 204, 410),
+	f.registerResponses(api, "sso", "/v1/sso", "a sign-in", device)
+	f.registerResponses(api, "my-sso", "/v1/me/sso", "linking or a test", needs{level: signedIn, secret: true})
+	mux.HandleFunc("POST "+samlpost.Path, f.forwardAssertion)
+}
+
+func (f ssoFlows) registerResponses(api huma.API, name, prefix, purpose string, want needs) {
+	huma.Register(api, operation("upload-"+name+"-part", http.MethodPost, prefix+"/parts", "Upload a leading part of a large response, for "+purpose, want, 204, 410),
 		func(ctx context.Context, in *body[wire.SSOResponse]) (*nothing, error) {
 			return nil, f.storePart(ctx, in.Body)
 		})
-	huma.Register(api, operation("finish-sso", http.MethodPost, "/v1/sso/responses", "Submit the response of an identity provider", device, 200, 401, 403, 409, 410, 502),
+	huma.Register(api, operation("finish-"+name, http.MethodPost, prefix+"/responses", "Submit the response of an identity provider, for "+purpose, want, 200, 403, 409, 410, 502),
 		func(ctx context.Context, in *body[wire.SSOResponse]) (*body[wire.SSOResult], error) {
 			return give(f.finish(ctx, in.Body))
 		})
-	mux.HandleFunc("POST "+samlpost.Path, f.forwardAssertion)
+}
+
+// callerThumbprint identifies the device key of the caller, who may be signed in.
+func callerThumbprint(ctx context.Context) string {
+	if c := who(ctx); c.device.id != "" {
+		return c.device.proof
+	}
+	return who(ctx).key.Thumbprint()
 }
 
 // selectProvider returns the enabled provider of an address, or the only one with an ID or issuer.
@@ -189,7 +202,7 @@ func (f ssoFlows) forwardAssertion(w http.ResponseWriter, r *http.Request) {
 func (f ssoFlows) storePart(ctx context.Context, in wire.SSOResponse) error {
 	s, flows := f.service, signInFlows{f.service}
 	return s.answer(ctx, s.update(ctx, func(tx *store.Tx) error {
-		if _, err := flows.load(tx, ssoFlowKind, in.Flow, who(ctx).key.Thumbprint(), new(ssoFlowState), &entry{Event: ssoSignIn}); err != nil {
+		if _, err := flows.load(tx, ssoFlowKind, in.Flow, callerThumbprint(ctx), new(ssoFlowState), &entry{Event: ssoSignIn}); err != nil {
 			return err
 		}
 		number, err := next(tx, "flow part")
@@ -240,7 +253,7 @@ func (f ssoFlows) consume(ctx context.Context, in wire.SSOResponse) (a ssoAttemp
 		if a.response, err = f.joinParts(tx, in); err != nil {
 			return err
 		}
-		if a.flow, err = (signInFlows{f.service}).take(tx, ssoFlowKind, in.Flow, who(ctx).key.Thumbprint(), &a.ssoFlowState, &a.entry); err != nil {
+		if a.flow, err = (signInFlows{f.service}).take(tx, ssoFlowKind, in.Flow, callerThumbprint(ctx), &a.ssoFlowState, &a.entry); err != nil {
 			return err
 		}
 		a.entry.Event, a.entry.Device, a.entry.Object = a.Purpose, a.Device, a.Provider
@@ -272,14 +285,13 @@ func (f ssoFlows) finish(ctx context.Context, in wire.SSOResponse) (out wire.SSO
 		return out, s.answer(ctx, refuseResponse(a.entry, invalid))
 	}
 	a.entry.Object = fmt.Sprintf("%s: subject %q, address %q", a.Provider, user.Subject, sso.Truncate(user.Email, 254))
-	err = s.update(ctx, func(tx *store.Tx) error {
+	err = s.update(ctx, func(tx *store.Tx) (err error) {
 		if err := a.loadProvider(tx); err != nil {
 			return err
 		}
 		accounts := ssoAccounts{s, tx, a.provider, user, a.entry}
 		if a.Purpose == ssoSignIn {
-			step, err := accounts.signIn(a.flow)
-			out.SignIn = &step
+			out.SignInStep, err = accounts.signIn(a.flow)
 			return err
 		}
 		_, signedIn, _, err := s.owner(tx, a.Device, new(a.entry))
@@ -307,7 +319,7 @@ func refuseResponse(e entry, err error) error {
 		return err
 	}
 	e.Object += ": " + invalid.Detail
-	told := problem.Coded(http.StatusUnauthorized, wire.CodeSSORefused, "the identity provider's response was not accepted", "try again; an administrator can find the reason with a test sign-in")
+	told := problem.Coded(http.StatusForbidden, wire.CodeSSORefused, "the identity provider's response was not accepted", "try again; an administrator can find the reason with a test sign-in")
 	switch invalid.Reason {
 	case sso.Unavailable:
 		told = errProviderUnavailable()

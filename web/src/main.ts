@@ -13,6 +13,7 @@ import './style/watch.css';
 import './style/embedded.css';
 import './account/account.css';
 import './account/factors.css';
+import { captureProviderResponse } from './account/sso';
 import { App } from './app';
 import { Surroundings } from './embedded';
 import type { Entry } from './entry';
@@ -34,6 +35,7 @@ declare global {
   }
 }
 
+if (location.pathname === '/sign-in/callback') captureProviderResponse('/sign-in');
 const { options, room, watch, framed } = parseRoute(new URL(location.href));
 const language = pickLanguage(options.language ?? preference('language'), navigator.languages);
 setLanguage(language);

@@ -96,6 +96,10 @@ func newAdminHandler(a *appliance, faults *health.Monitor) (http.Handler, error)
 	for _, pattern := range adminaccess.ListSharedPatterns() {
 		mux.Handle(pattern, a.meetings.handler)
 	}
+	// The console reads the response of an identity provider from its URL. Browsers keep the fragment.
+	mux.HandleFunc("GET /sign-in/callback", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "/console/?"+r.URL.RawQuery, http.StatusSeeOther)
+	})
 	console := web.ConsoleHandler()
 	for _, pattern := range []string{"GET /{$}", "GET /console", "GET /console/"} {
 		mux.Handle(pattern, console)

@@ -22,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/samlpost"
 	"github.com/sotto-edge/sotto/internal/signaling/auth"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -182,6 +183,7 @@ func (l *identityLink) writeTrustRoots(w http.ResponseWriter, roots [][]byte, er
 
 // mount registers the routes for clients.
 func (l *identityLink) mount(mux *http.ServeMux) {
+	mux.Handle("POST "+samlpost.Path, samlpost.Handler())
 	mux.HandleFunc("GET /api/v1/identity", l.serveTrustRoots)
 	mux.Handle(l.relay.Pattern(), l.relay)
 }

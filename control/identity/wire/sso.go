@@ -163,7 +163,7 @@ type SSOResponse struct {
 
 // SSOResult is the result of a flow: a step of a sign-in, a link or a test report.
 type SSOResult struct {
-	SignIn *SignInStep     `json:"signIn,omitempty"`
+	SignInStep
 	Link   *Link           `json:"link,omitempty"`
 	Report *ProviderReport `json:"report,omitempty"`
 }

@@ -32,13 +32,13 @@ func (r Route) isRead() bool {
 
 // ListPublicPatterns returns the routes that need no credentials.
 func ListPublicPatterns() []string {
-	return []string{"GET /livez", "GET /readyz", "GET /metrics", "GET /{$}", "GET /console", "GET /console/"}
+	return []string{"GET /livez", "GET /readyz", "GET /metrics", "GET /{$}", "GET /console", "GET /console/", "GET /sign-in/callback"}
 }
 
 // ListSharedPatterns returns the routes of the public listener that the admin listener serves too,
 // so that the console needs only one origin. They authenticate their callers themselves.
 func ListSharedPatterns() []string {
-	return []string{"GET /api/v1/identity", "GET /identity/{domain}", "GET /kms/{domain}", "/api/v1/messaging/"}
+	return []string{"GET /api/v1/identity", "POST /sign-in/saml", "GET /identity/{domain}", "GET /kms/{domain}", "/api/v1/messaging/"}
 }
 
 // ListIdentityResources returns the resources below Prefix that the identity service authorizes and

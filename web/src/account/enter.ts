@@ -14,6 +14,7 @@ import type { Page } from './pages';
 import type { SignInProgress } from './pending';
 import { passkeySignIn, secondFactorStep } from './secondstep';
 import { SignIn } from './signin';
+import { addSingleSignOn } from './ssoparts';
 
 const address = (value: string) => field('email', { label: 'account.email', autocomplete: 'username', type: 'email', value });
 
@@ -49,7 +50,9 @@ export function signInPage(app: App): Page {
     await submitPassword(app, shown, email.value.trim(), password.value);
     remember('email', email.value.trim());
   };
-  const methods = h('div', {}, form({ fields, submit: 'account.signIn', run }), passkeySignIn(app.account));
+  const passwordForm = form({ fields, submit: 'account.signIn', run });
+  addSingleSignOn(app.account, { element: passwordForm, email, password }, (secondFactor) => showProgress(app, shown.element, { secondFactor }));
+  const methods = h('div', {}, passwordForm, passkeySignIn(app.account));
   const shown = page('account.signIn', fields, ended ? note(`account.ended.${ended}`) : null, methods,
     to(app, '/sign-up', 'account.signUp'), to(app, '/reset-password', 'account.forgot'));
   return shown;

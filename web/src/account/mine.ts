@@ -12,6 +12,7 @@ import { field, form } from './form';
 import type { SignedIn } from './identity';
 import type { Page } from './pages';
 import { confirmSignOut } from './signout';
+import { singleSignOnSection } from './ssoparts';
 
 export function mine(app: App): Page {
   const { account } = app;
@@ -20,7 +21,7 @@ export function mine(app: App): Page {
   const out = h('button', { class: 'button', type: 'button', data: { action: 'sign-out' }, on: { click: () => void signOut() } }, t('account.signOut'));
   const head = h('header', { class: 'mine-head' }, avatar(user.name), h('div', {}, h('h1', {}, raw(user.name)), h('p', { class: 'help' }, raw(user.email))), out);
   const devices = deviceList(app);
-  const element = h('div', { class: 'mine' }, head, devices.element,
+  const element = h('div', { class: 'mine' }, head, singleSignOnSection(account, user.email), devices.element,
     user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), passwordForm(app, devices.load),
     section('factor.title', factorsSection(account, () => void devices.load())));
   return { title: 'account.title', element, shown: () => void devices.load() };

@@ -9,13 +9,14 @@ import type { AccountState } from './agent';
 import type { Kms } from './kms';
 import { deviceName } from './name';
 import { SignInService } from './signinservice';
+import { SsoService } from './ssoservice';
 import { openVault } from './vault';
 
 type Method<T> = { [K in keyof T]: T[K] extends (...args: never[]) => Promise<unknown> ? K : never }[keyof T];
 export type AgentCall = Exclude<Method<Agent>, 'start' | 'reload' | 'keys'>;
 export type KmsCall = Exclude<Method<Kms>, 'derivationKey'>;
 
-export interface Question { id: number; of: 'agent' | 'kms' | 'keyring' | 'outbox' | 'signIn'; method: string; args: readonly unknown[] }
+export interface Question { id: number; of: 'agent' | 'kms' | 'keyring' | 'outbox' | 'signIn' | 'sso'; method: string; args: readonly unknown[] }
 export type Said =
   | { id: number; result: unknown }
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
@@ -36,7 +37,7 @@ const started = (async () => {
   await agent.start();
   tabs.onmessage = () => void agent.reload();
   const outbox = new OutboxStore(vault, (work) => navigator.locks.request('sotto-outbox', work) as ReturnType<typeof work>);
-  return { agent, outbox, signIn: new SignInService(agent.pendingSignIn), keyring: new Keyring(() => agent.keys()) };
+  return { agent, outbox, sso: new SsoService(agent.pendingSignIn), signIn: new SignInService(agent.pendingSignIn), keyring: new Keyring(() => agent.keys()) };
 })();
 
 onmessage = async ({ data }: MessageEvent<Question>) => {

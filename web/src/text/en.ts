@@ -1,9 +1,11 @@
 // English interface text. This table defines the keys that every language must provide.
 
 import { factorsEn } from './factors';
+import { ssoEn } from './sso';
 
 export const en = {
   ...factorsEn,
+  ...ssoEn,
   'app.name': 'Sotto',
   'app.tagline': 'Video meetings on your own server.',
   'app.lead': 'Talk, see each other and share your screen. No account needed, nothing to install.',

@@ -2,9 +2,11 @@
 
 import type { Key } from './en';
 import { factorsJa } from './factors';
+import { ssoJa } from './sso';
 
 export const ja: Record<Key, string> = {
   ...factorsJa,
+  ...ssoJa,
   'app.name': 'Sotto',
   'app.tagline': 'ビデオ会議を、\n自分のサーバーで。',
   'app.lead': '通話も画面共有もブラウザーだけで。アカウントもインストールも不要です。',

@@ -1,0 +1,155 @@
+// Single sign-on without any UI, for the web client and the console. The page calls
+// captureProviderResponse before it reads its URL, and SingleSignOn.resume once it is shown.
+
+import { Failure, failureOf } from '../api';
+import type { Account } from './account';
+import { fromBase64 } from './bytes';
+import type { SignInProgress } from './pending';
+import type { ProviderChoice, SsoFlow, SsoResponse, SsoService } from './ssoservice';
+
+export interface SignInProvider { readonly name: string; readonly protocol: 'oidc' | 'saml'; readonly issuer: string; readonly required: boolean }
+export interface Link { readonly provider: string; readonly issuer: string; readonly subject: string; readonly created: string }
+export interface ProviderCheck { readonly name: string; readonly status: 'ok' | 'warning' | 'failed'; readonly detail: string; readonly hint?: string }
+export interface ProviderReport {
+  readonly provider: string;
+  readonly ok: boolean;
+  readonly checks: readonly ProviderCheck[];
+  readonly claims?: Readonly<Record<string, readonly string[]>>;
+}
+export interface SsoResult extends SignInProgress { readonly link?: Link; readonly report?: ProviderReport }
+
+/** `restart` is a sign-in that the provider initiated. */
+type Purpose = 'signIn' | 'restart' | 'link' | 'test';
+
+/** What the page remembers while the browser is at the provider. The flow is useless without the device key. */
+interface SavedFlow { readonly flow: string; readonly state: string; readonly purpose: Purpose; readonly returnTo: string }
+
+const storageKey = 'sotto.sso';
+const partLength = 48_000; // a request of the secure channel holds 64 KiB
+const maxParts = 12;
+
+let captured: { readonly response: URLSearchParams; readonly saved: SavedFlow | null } | null = null;
+
+/** Returns the parameters of a provider's response or of a provider-initiated sign-in, if the URL has them. */
+export function readProviderResponse({ hash, search }: Pick<URL, 'hash' | 'search'>): URLSearchParams | null {
+  const candidates = [hash.slice(1), search].map((text) => new URLSearchParams(text));
+  return candidates.find((p) => p.has('SAMLResponse') || p.has('iss') || (p.has('state') && (p.has('code') || p.has('error')))) ?? null;
+}
+
+export function splitResponse(flow: string, text: string): SsoResponse[] {
+  const count = Math.ceil(text.length / partLength);
+  if (count > maxParts) throw new Failure('sso_refused', 'the response is too large');
+  return Array.from({ length: count }, (_, part) => ({ flow, part, response: text.slice(part * partLength, (part + 1) * partLength) }));
+}
+
+/** Removes a provider's response from the URL and the history, and restores the URL at which the flow began, or `fallback`. */
+export function captureProviderResponse(fallback?: string): void {
+  const response = readProviderResponse(location);
+  if (!response) return history.replaceState(null, '', fallback);
+  const saved = JSON.parse(localStorage.getItem(storageKey) ?? 'null') as SavedFlow | null;
+  localStorage.removeItem(storageKey);
+  captured = { response, saved };
+  history.replaceState(null, '', saved?.returnTo ?? fallback ?? location.pathname);
+}
+
+/** Reports whether `resume` has something to do. */
+export function hasProviderResponse(): boolean {
+  return captured !== null;
+}
+
+/** Returns a SAML metadata file as `saml.metadata`. It is compressed, because that of AD FS exceeds one request. */
+export async function encodeMetadata(file: Blob): Promise<string> {
+  const compressed = await new Response(file.stream().pipeThrough(new CompressionStream('gzip'))).arrayBuffer();
+  return btoa(Array.from(new Uint8Array(compressed), (byte) => String.fromCharCode(byte)).join(''));
+}
+
+/** Returns the issuer that initiates a sign-in (OpenID Connect Core §4, or an unsolicited SAML response), or ''. It is not authenticated. */
+async function findInitiator(response: URLSearchParams): Promise<string> {
+  const encoded = response.get('SAMLResponse');
+  if (!encoded) return response.has('state') ? '' : response.get('iss') ?? '';
+  try {
+    const xml = await new Response(new Blob([fromBase64(encoded)]).stream().pipeThrough(new DecompressionStream('deflate-raw'))).text();
+    const root = new DOMParser().parseFromString(xml, 'application/xml').documentElement;
+    if (root.getAttribute('InResponseTo')) return '';
+    return root.getElementsByTagNameNS('urn:oasis:names:tc:SAML:2.0:assertion', 'Issuer')[0]?.textContent?.trim() ?? '';
+  } catch {
+    return ''; // the identity service refuses and audits it
+  }
+}
+
+/** The methods that begin a flow navigate to the provider. */
+export class SingleSignOn {
+  private readonly account: Account;
+  private readonly service: Pick<SsoService, keyof SsoService>;
+
+  constructor(account: Account) {
+    this.account = account;
+    this.service = account.remote<SsoService, keyof SsoService>('sso');
+  }
+
+  /** Returns the provider of an address, or null. Only the domain is sent. */
+  async findProvider(email: string): Promise<SignInProvider | null> {
+    try {
+      const organisation: { name: string; sso?: SignInProvider } = await this.account.do.organisation(`user${email.slice(email.lastIndexOf('@'))}`);
+      return organisation.sso ?? null;
+    } catch (e) {
+      if (['not_found', 'bad_request'].includes(failureOf(e).code)) return null;
+      throw e;
+    }
+  }
+
+  signIn(email: string): Promise<void> {
+    return this.beginSignIn({ email }, 'signIn');
+  }
+
+  /** Links the signed-in account to its provider. */
+  link(): Promise<void> {
+    return this.beginSignedIn('/v1/me/links', 'link');
+  }
+
+  async listLinks(): Promise<readonly Link[]> {
+    return (await this.account.do.callIdentity('GET', '/v1/me/links') as { links: Link[] }).links;
+  }
+
+  /** Runs a sign-in that changes nothing, and ends in a report. For administrators. */
+  test(provider: string): Promise<void> {
+    return this.beginSignedIn(`/v1/providers/${encodeURIComponent(provider)}/test-sign-in`, 'test');
+  }
+
+  /** Finishes the flow whose response was captured. Resolves to null if there is none, or if the page is leaving for the provider. */
+  async resume(): Promise<SsoResult | null> {
+    if (!captured) return null;
+    const { response, saved } = captured;
+    captured = null;
+    // An unsolicited assertion is bound to no device, so it only starts a new flow, and only once.
+    const initiator = !saved || saved.purpose === 'signIn' ? await findInitiator(response) : '';
+    if (initiator) {
+      if (!(await this.account.settled()).user) await this.beginSignIn({ provider: initiator }, 'restart');
+      return null;
+    }
+    // A code of another flow must not reach this flow's provider.
+    if (!saved || (response.get('state') ?? saved.state) !== saved.state) throw new Failure('flow_expired');
+    const parts = splitResponse(saved.flow, response.toString());
+    const last = parts.pop()!;
+    if (saved.purpose === 'link' || saved.purpose === 'test') {
+      await Promise.all(parts.map((part) => this.account.do.callIdentity('POST', '/v1/me/sso/parts', part)));
+      return await this.account.do.callIdentity('POST', '/v1/me/sso/responses', last) as SsoResult;
+    }
+    await Promise.all(parts.map((part) => this.service.uploadPart(part)));
+    return this.service.submit(last);
+  }
+
+  private async beginSignIn(choice: ProviderChoice, purpose: Purpose): Promise<void> {
+    visitProvider(await this.service.begin(choice, location.origin), purpose);
+  }
+
+  private async beginSignedIn(path: string, purpose: Purpose): Promise<void> {
+    visitProvider(await this.account.do.callIdentity('POST', path, { origin: location.origin }) as SsoFlow, purpose);
+  }
+}
+
+function visitProvider({ flow, state, url }: SsoFlow, purpose: Purpose): void {
+  const saved: SavedFlow = { flow, state, purpose, returnTo: location.pathname + location.search + location.hash };
+  localStorage.setItem(storageKey, JSON.stringify(saved));
+  location.assign(url);
+}

@@ -1,0 +1,28 @@
+// The worker's part of single sign-on: the requests that the new device key signs.
+
+import type { PendingSignIn, SignInProgress } from './pending';
+
+export interface SsoFlow { readonly flow: string; readonly url: string; readonly state: string }
+export interface SsoResponse { readonly flow: string; readonly part: number; readonly response: string }
+export type ProviderChoice = { readonly email: string } | { readonly provider: string };
+
+export class SsoService {
+  private readonly pending: PendingSignIn;
+
+  constructor(pending: PendingSignIn) {
+    this.pending = pending;
+  }
+
+  async begin(choice: ProviderChoice, origin: string): Promise<SsoFlow> {
+    await this.pending.start();
+    return this.pending.post('/v1/sso/flows', { ...choice, origin, deviceName: this.pending.deviceName });
+  }
+
+  uploadPart(part: SsoResponse): Promise<void> {
+    return this.pending.post('/v1/sso/parts', part);
+  }
+
+  submit(last: SsoResponse): Promise<SignInProgress> {
+    return this.pending.step('/v1/sso/responses', last);
+  }
+}
