@@ -124,6 +124,8 @@ export class ConsolePage {
   }
 
   async enterToken(token) {
+    await this.see('.standalone')
+    if (await this.action('use-token').count() > 0) await this.press('use-token')
     await this.fill({ token })
     await this.page.keyboard.press('Enter')
   }
@@ -170,6 +172,12 @@ export class ConsolePage {
       await this.page.keyboard.press(step)
     }
     await this.page.keyboard.press(key)
+  }
+
+  /** Presses a control that downloads a file, and returns the file's name and content. */
+  async download(target) {
+    const [file] = await Promise.all([this.page.waitForEvent('download'), this.press(target)])
+    return { name: file.suggestedFilename(), content: readFileSync(await file.path()) }
   }
 
   /** Sets fields by name, in the open dialog if there is one. */

@@ -1,13 +1,14 @@
 // The console's session: an account, whose tokens stay in the account worker, or an admin token.
 
-import { ApiError, fetchAuthorized } from './api/client';
-import { account, adminToken, setAdminToken } from './api/credentials';
+import { api } from './api/client';
+import { account, adminToken, setAdminToken, tokenRefusals } from './api/credentials';
 import { Signal } from './signal';
 
 export { account };
 
 export interface Principal {
   readonly kind: 'account' | 'token';
+  /** Empty for the node's unnamed admin token. */
   readonly name: string;
   readonly roles: readonly string[];
   /** The permissions on the admin API, such as `meetings:read`. */
@@ -16,11 +17,22 @@ export interface Principal {
   readonly features: readonly string[];
 }
 
+export interface SessionEnd {
+  readonly reason?: 'idle' | 'revoked';
+  /** The session could not be loaded. */
+  readonly error?: unknown;
+}
+
+/** How long to wait for the identity service before offering the admin token instead. */
+const identityWaitMs = 5000;
+
 /** The signed-in principal: null if there is none, undefined until that is known. */
 export const principal = new Signal<Principal | null | undefined>(undefined);
-
-/** Why the session could not be loaded, or has ended. */
-export const sessionError = new Signal<unknown>(undefined);
+export const accountState = new Signal(account.state);
+/** Why there is no session, unless the user signed out. */
+export const sessionEnd = new Signal<SessionEnd | null>(null);
+/** Whether an admin token's idle timeout is near. */
+export const tokenIdleWarning = new Signal(false);
 
 export function hasPermission(permission: string): boolean {
   return principal.get()?.permissions.includes(permission) ?? false;
@@ -30,46 +42,65 @@ export function hasFeature(feature: string): boolean {
   return principal.get()?.features.includes(feature) ?? false;
 }
 
-async function loadPrincipal(): Promise<Principal | null> {
-  const user = adminToken() ? null : (await account.settled()).user;
-  if (!adminToken() && !user) return null;
-  const session = await (await fetchAuthorized('GET', '/admin/v1/session')).json() as Principal;
-  const { name, roles } = user ?? session;
-  return { kind: user ? 'account' : 'token', name, roles, permissions: session.permissions ?? [], features: session.features ?? [] };
+let latestChange = 0;
+const stopIdleWatch = (): void => undefined;
+
+function closeSession(end: SessionEnd | null): void {
+  latestChange++;
+  stopIdleWatch();
+  setAdminToken('');
+  tokenIdleWarning.set(false);
+  sessionEnd.set(end);
+  principal.set(null);
 }
 
-let latestUpdate = 0;
+async function openSession(): Promise<void> {
+  const change = ++latestChange;
+  const session = await api.get('/admin/v1/session');
+  if (change !== latestChange) return;
+  const user = adminToken() ? null : account.state.user;
+  stopIdleWatch();
+  principal.set({
+    kind: user ? 'account' : 'token', name: user?.name ?? (session.kind === 'namedToken' ? session.name : ''), roles: user?.roles ?? session.roles ?? [],
+    permissions: session.permissions ?? [], features: session.features,
+  });
+}
 
-async function updatePrincipal(): Promise<void> {
-  const update = ++latestUpdate;
-  try {
-    const loaded = await loadPrincipal();
-    if (update === latestUpdate) principal.set(loaded);
-  } catch (error) {
-    if (update !== latestUpdate) return;
-    if (error instanceof ApiError && error.status === 401) setAdminToken('');
-    sessionError.set(error);
+/** Opens the session of stored credentials. If the server is unreachable, they are kept for a reload. */
+function resumeSession(): void {
+  openSession().catch((error: unknown) => {
+    if (principal.get() || (!adminToken() && !account.state.user)) return;
+    sessionEnd.set({ error });
     principal.set(null);
-  }
+  });
 }
 
 export function startSession(): void {
-  let known = '';
-  account.store.subscribe(({ user }) => {
-    if (JSON.stringify(user) === known) return;
-    known = JSON.stringify(user);
-    void updatePrincipal();
+  let knownUser = '';
+  account.store.subscribe((state) => {
+    accountState.set(state);
+    const user = JSON.stringify([state.user, state.device]);
+    if (user === knownUser || (!state.user && state.service === 'unknown')) return;
+    knownUser = user;
+    if (adminToken() && principal.get() !== null) return;
+    setAdminToken('');
+    if (state.user) resumeSession();
+    else closeSession(state.ended ? { reason: state.ended === 'idle' ? 'idle' : 'revoked' } : null);
   });
-  void updatePrincipal();
+  tokenRefusals.subscribe(() => principal.get() !== null && closeSession({ reason: 'revoked' }));
+  if (adminToken()) resumeSession();
+  setTimeout(() => principal.get() === undefined && principal.set(null), identityWaitMs);
 }
 
 export async function signInWithToken(token: string): Promise<void> {
   setAdminToken(token);
-  await updatePrincipal();
+  await openSession().catch((error: unknown) => {
+    setAdminToken('');
+    throw error;
+  });
 }
 
 export async function signOut(): Promise<void> {
-  setAdminToken('');
+  closeSession(null);
   await account.do.signOut();
-  await updatePrincipal();
 }

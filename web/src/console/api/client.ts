@@ -3,7 +3,7 @@
 
 import { Failure } from '../../api';
 import type { Refused } from '../../api';
-import { account, adminToken } from './credentials';
+import { account, adminToken, tokenRefusals } from './credentials';
 import type { Routes } from './schema';
 import { buildUrl } from './url';
 import type { UrlParameters } from './url';
@@ -69,6 +69,7 @@ async function fetchAsAccount(method: string, url: string, body?: object): Promi
 export async function fetchAuthorized(method: string, url: string, body?: object): Promise<Response> {
   const token = adminToken();
   const response = await (token ? fetchWithTimeout(method, url, { authorization: `Bearer ${token}` }, body) : fetchAsAccount(method, url, body));
+  if (response.status === 401 && token && token === adminToken()) tokenRefusals.set(tokenRefusals.get() + 1);
   if (!response.ok) throw new ApiError(response.status, await response.json().catch(() => ({})) as Problem);
   return response;
 }

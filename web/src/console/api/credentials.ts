@@ -1,8 +1,12 @@
 // The two kinds of credentials: the account in its worker, and an admin token that lasts as long as the tab.
 
 import { Account } from '../../account/account';
+import { Signal } from '../signal';
 
 export const account = new Account();
+
+/** Counts the requests whose admin token the server has refused. */
+export const tokenRefusals = new Signal(0);
 
 const tokenKey = 'sotto.console.token';
 

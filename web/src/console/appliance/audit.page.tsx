@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { Admin } from '../api/schema';
+import { account, principal } from '../session';
 import {
   Badge, Button, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, download, formatDateTime, missing, useDebounced, useForm,
 } from '../ui';
@@ -13,14 +14,23 @@ const kinds = ['admin', 'meeting', 'security', 'failure'] as const;
 const outcomes = ['done', 'refused', 'failed'] as const;
 const outcomeTones = { done: 'good', refused: 'warning', failed: 'danger' } as const;
 
+/** Returns the display names of accounts. The log is still useful without them, so a failure yields none. */
+async function lookUpActors(events: readonly AuditEvent[]): Promise<Map<string, string>> {
+  const ids = [...new Set(events.map(({ actor = '' }) => actor).filter((actor) => actor.startsWith('u_')))];
+  const people = ids.length > 0 && principal.get()?.kind === 'account' ? await account.do.lookUpPeople(ids).catch(() => []) : [];
+  return new Map(people.map(({ id, name }) => [id, name]));
+}
+
 function Audit(): VNode {
   const form = useForm({ kind: '' as AuditEvent['kind'] | '', outcome: '' as AuditEvent['outcome'] | '', event: '', actor: '', room: '', from: '', to: '' });
   const { kind, outcome, event, actor, room, from, to } = useDebounced(form.values);
   const filter = { kind: kind || undefined, outcome: outcome || undefined, event: event.trim(), actor: actor.trim(), room: room.trim(), ...localPeriod(from, to) };
-  const load = async ({ cursor, limit }: PageRequest): Promise<{ rows: AuditEvent[]; next: string | undefined }> => {
+  const load = async ({ cursor, limit }: PageRequest): Promise<{ rows: (AuditEvent & { actorName: string | undefined })[]; next: string | undefined }> => {
     // One extra row tells whether there is a next page.
     const events = (await api.get('/admin/v1/activity', { query: { ...filter, before: cursor, limit: limit + 1 } })).activity ?? [];
-    return { rows: events.slice(0, limit), next: events.length > limit ? events[limit - 1]?.id : undefined };
+    const names = await lookUpActors(events);
+    const rows = events.slice(0, limit).map((row) => ({ ...row, actorName: names.get(row.actor ?? '') }));
+    return { rows, next: events.length > limit ? events[limit - 1]?.id : undefined };
   };
   return (
     <>
@@ -42,7 +52,7 @@ function Audit(): VNode {
         columns={[
           { header: t('time'), kind: 'nowrap', cell: ({ at }) => formatDateTime(at) },
           { header: t('event'), cell: (row) => <><span lang="en">{row.event}</span>{row.times > 1 && ` ×${row.times}`}<span class="help">{t(`kind.${row.kind}`)}</span></> },
-          { header: t('actor'), cell: (row) => <><span class="lines">{row.actor || missing}</span><span class="help">{row.source}</span></> },
+          { header: t('actor'), cell: (row) => <><span class="lines">{row.actorName ?? (row.actor || missing)}</span><span class="help">{[row.actorName && row.actor, row.source].filter(Boolean).join(' · ')}</span></> },
           { header: t('object'), cell: (row) => <code class="lines">{[row.room, row.object].filter(Boolean).join('\n') || missing}</code> },
           { header: t('outcome'), cell: (row) => <><Badge tone={outcomeTones[row.outcome]}>{t(`outcome.${row.outcome}`)}</Badge><span class="help" lang="en">{row.reason}</span></> },
         ]} />

@@ -6,13 +6,13 @@ import { language } from '../i18n';
 import { AccessContext, sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
-import { principal, signOut } from '../session';
+import { principal, signOut, tokenIdleWarning } from '../session';
 import type { Principal } from '../session';
 import { useSignal } from '../signal';
+import { SignInPage } from '../signin/signin';
 import { Button, DialogHost, EmptyState, ErrorNotice, Loading, ToastHost, closeDialog } from '../ui';
-import { Brand, Preferences } from './chrome';
+import { Brand, Preferences, useDocumentTitle } from './chrome';
 import { pages } from './registry';
-import { SignIn } from './signin';
 import { t } from './text';
 
 export function App(): VNode {
@@ -22,7 +22,11 @@ export function App(): VNode {
     document.documentElement.lang = currentLanguage;
   }, [currentLanguage]);
   useEffect(closeDialog, [!user]);
-  return <>{user ? <Workspace user={user} /> : user === null ? <SignIn /> : <Loading />}<ToastHost /></>;
+  return <>{user ? <Workspace user={user} /> : user === null ? <SignInPage /> : <Loading />}<ToastHost /></>;
+}
+
+function IdleWarning(): VNode | null {
+  return useSignal(tokenIdleWarning) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
 }
 
 function Navigation({ visible, current }: { visible: readonly Page[]; current: Page | undefined }): VNode {
@@ -55,9 +59,7 @@ function Workspace({ user }: { user: Principal }): VNode {
   const location = pageLink(id ?? '', ...parameters);
   const title = page?.title() ?? t('unavailable');
 
-  useEffect(() => {
-    document.title = `${title} · Sotto`;
-  }, [title]);
+  useDocumentTitle(title);
   useLayoutEffect(() => {
     closeDialog();
     setMenuOpen(false);
@@ -76,6 +78,7 @@ function Workspace({ user }: { user: Principal }): VNode {
         <span class="principal">{user.name || t('adminToken')}</span>
         <Button small action="sign-out" onClick={() => void signOut()}>{t('signOut')}</Button>
       </header>
+      <IdleWarning />
       <div class={`sidebar ${menuOpen ? 'open' : ''}`}><Navigation visible={visible} current={page} /></div>
       <AccessContext.Provider value={page?.access(user) ?? 'none'}>
         <main ref={main} tabIndex={-1} data-page={page?.id}>

@@ -1,7 +1,7 @@
 // Parts that the signed-in and the signed-out layout share.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import logo from '../../favicon.svg';
 import { setTheme, theme } from '../../theme';
 import type { Theme } from '../../theme';
@@ -31,7 +31,16 @@ export function Preferences(): VNode {
   );
 }
 
-/** The layout of sign-in and of the first-run guide. */
-export function Standalone({ title, children }: { title: string; children: ComponentChildren }): VNode {
-  return <main class="standalone" tabIndex={-1}><Brand /><div class="card"><h1>{title}</h1>{children}</div><Preferences /></main>;
+/** The layout of the signed-out pages. The focus moves to the first control when `view` changes. */
+export function Standalone({ title, view, children }: { title: string; view: string; children: ComponentChildren }): VNode {
+  const card = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => (card.current?.querySelector<HTMLElement>('input') ?? card.current?.querySelector<HTMLElement>('form button'))?.focus(), [view]);
+  useDocumentTitle(title);
+  return <main class="standalone"><Brand /><div class="card" ref={card}><h1>{title}</h1>{children}</div><Preferences /></main>;
+}
+
+export function useDocumentTitle(title: string): void {
+  useEffect(() => {
+    document.title = `${title} · Sotto`;
+  }, [title]);
 }

@@ -24,7 +24,5 @@ export const t = defineText({
   'section.messaging': ['Messaging', 'メッセージ'],
   'section.keys': ['Keys and compliance', '鍵とコンプライアンス'],
   'section.system': ['System', 'システム'],
-  signIn: ['Sign in', 'サインイン'],
-  email: ['Email address', 'メールアドレス'],
-  password: ['Password', 'パスワード'],
+  idleWarning: ['You will soon be signed out for inactivity. Press any key to stay signed in.', '操作がないため、まもなくサインアウトします。続けるには、いずれかのキーを押してください。'],
 });

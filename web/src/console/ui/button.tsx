@@ -8,7 +8,7 @@ import { common } from './text';
 export interface ButtonProps {
   /** If it returns a promise, the button is busy until that settles. Queries then reload, or the error is shown as a toast. */
   readonly onClick: () => unknown;
-  readonly variant?: 'primary' | 'danger';
+  readonly variant?: 'primary' | 'danger' | 'link';
   readonly small?: boolean;
   readonly disabled?: boolean;
   /** The button changes something, and is hidden on a read-only page. */

@@ -40,7 +40,7 @@ export function Card({ title, description, actions, children }: { title?: string
 
 /** Labelled values. Entries that are false are left out. */
 export function Details({ items }: { items: readonly (readonly [label: string, value: ComponentChildren] | false)[] }): VNode {
-  return <dl class="details">{items.map((item) => item && <div key={item[0]}><dt>{item[0]}</dt><dd>{item[1]}</dd></div>)}</dl>;
+  return <dl class="details">{items.map((item, index) => item && <div key={index}><dt>{item[0]}</dt><dd>{item[1]}</dd></div>)}</dl>;
 }
 
 export interface Stat { readonly label: string; readonly value: string; readonly tone?: Tone; readonly href?: string }

@@ -1,0 +1,73 @@
+import type { VNode } from 'preact';
+import type { Admin } from '../api/schema';
+import { hasFeature, principal } from '../session';
+import { FactorSettings, useOwnFactors } from '../signin/factors';
+import { findUnclaimedDomain } from '../signin/firstrun';
+import { Badge, Button, Card, Details, ErrorNotice, Loaded, Notice, PageHeader, adminPermissions, api, definePage, reloadQueries, useQuery } from '../ui';
+import { t } from './setup.text';
+
+function StepState({ done }: { done: boolean | undefined }): VNode | null {
+  return done === undefined ? null : <Badge tone={done ? 'good' : 'warning'}>{t(done ? 'done' : 'todo')}</Badge>;
+}
+
+function AdministratorStep(): VNode {
+  const { data, error } = useQuery(async () => principal.get()?.kind === 'account' || await findUnclaimedDomain() === '');
+  return (
+    <Card title={t('administrator')} description={data !== undefined && t(data ? 'claimed' : 'unclaimed')} actions={<StepState done={data} />}>
+      <ErrorNotice error={error} retry />
+    </Card>
+  );
+}
+
+function SecondFactorStep(): VNode {
+  const query = useOwnFactors();
+  return (
+    <Card title={t('secondFactor')} description={t('secondFactorText')} actions={<StepState done={query.data && query.data.factors.length > 0} />}>
+      <Loaded query={query}>{(list) => <FactorSettings list={list} />}</Loaded>
+    </Card>
+  );
+}
+
+function Findings({ findings }: Admin['FindingList']): VNode {
+  const open = findings.filter(({ status }) => status !== 'ok').sort((a, b) => a.status.localeCompare(b.status));
+  const passed = findings.filter(({ status }) => status === 'ok');
+  return (
+    <>
+      {open.map(({ status, check, found, remedy }) => (
+        <Notice key={`${check} ${found}`} tone={status === 'fail' ? 'danger' : 'warning'} title={`${t.value('status', status)} · ${check}`}>
+          <p class="lines" lang="en">{found}</p>
+          <p class="lines muted" lang="en">{remedy}</p>
+        </Notice>
+      ))}
+      <details>
+        <summary>{t('passed', { count: passed.length })}</summary>
+        <div lang="en"><Details items={passed.map(({ check, found }) => [check, found])} /></div>
+      </details>
+      <div><Button action="check" onClick={reloadQueries}>{t('runAgain')}</Button></div>
+    </>
+  );
+}
+
+function DoctorStep(): VNode {
+  const query = useQuery(() => api.get('/admin/v1/doctor'));
+  return (
+    <Card title={t('doctor')} description={t('doctorText')} actions={<StepState done={query.data?.findings.every(({ status }) => status === 'ok')} />}>
+      <Loaded query={query}>{({ findings }) => <Findings findings={findings} />}</Loaded>
+    </Card>
+  );
+}
+
+function Setup(): VNode {
+  return (
+    <>
+      <PageHeader title={t('title')} description={t('description')} />
+      <div class="stack steps">
+        {hasFeature('accounts') && <AdministratorStep />}
+        {principal.get()?.kind === 'account' && <SecondFactorStep />}
+        <DoctorStep />
+      </div>
+    </>
+  );
+}
+
+export default definePage({ id: 'setup', section: 'overview', order: 30, title: () => t('title'), component: Setup, access: adminPermissions({ read: 'status:read' }) });
