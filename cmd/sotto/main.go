@@ -13,9 +13,12 @@ import (
 
 	"github.com/sotto-edge/sotto/bench"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/idlememory"
+	"github.com/sotto-edge/sotto/internal/strength"
 )
 
 func main() {
+	go idlememory.Watch(strength.Release) // ends with the process
 	os.Exit(execute(os.Args[1:], environment{in: os.Stdin, out: os.Stdout, err: os.Stderr, getenv: os.Getenv, environ: os.Environ(), uid: os.Getuid()}))
 }
 
@@ -96,6 +99,7 @@ func execute(args []string, env environment) (code int) {
 		return 2
 	}
 	if err = resolveServiceDatabase(command, env.getenv); err == nil {
+		releaseOtherCommands(command)
 		err = command.Run()
 	}
 	var reported failed
@@ -107,6 +111,16 @@ func execute(args []string, env environment) (code int) {
 	}
 	printError(env, command.Command(), err)
 	return 1
+}
+
+// releaseOtherCommands frees the model of the commands that a server does not run, which would
+// otherwise occupy more than a megabyte for as long as it does.
+func releaseOtherCommands(command *kong.Context) {
+	if selected := command.Selected(); selected != nil && selected.Name == "serve" {
+		for node := selected; node != nil; node = node.Parent {
+			node.Children = nil
+		}
+	}
 }
 
 var oneDash = regexp.MustCompile(`^-[a-z][a-z0-9-]+(=.*)?$`)

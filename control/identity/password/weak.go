@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/trustelem/zxcvbn"
+	"github.com/sotto-edge/sotto/internal/strength"
 )
 
 // Length of a password, in characters.
@@ -44,7 +44,7 @@ func Check(password string, own ...string) error {
 	if r := []rune(password); len(r) > looked {
 		password = string(r[:looked])
 	}
-	if utf8.RuneCountInString(without(strings.ToLower(password), words)) < besides || zxcvbn.PasswordStrength(password, words).Guesses < enough {
+	if utf8.RuneCountInString(without(strings.ToLower(password), words)) < besides || strength.EstimateGuesses(password, words) < enough {
 		return ErrCommon
 	}
 	return nil
