@@ -30,6 +30,7 @@ var (
 	seedAudit = identity.Domain.Query(numbersUpTo + `INSERT INTO id_audit (number, organisation, at, event, outcome, reason, actor, device, object)
 		SELECT i + 1, 'example.org', i, CASE WHEN i % 40000 = 0 THEN 'support.lookup' ELSE 'session.open' END, 'done', '',
 		'u_' || (i % 100000) || 'abcdefghijklmnopqrst', 'd_' || i || 'abcdefghijklmnopqrst', 'Firefox on Linux' FROM n`)
+	analyze          = identity.Domain.Query(`ANALYZE`)
 	seedAuditCounter = identity.Domain.Query(`UPDATE id_counter SET last = 1 + ? WHERE name = 'audit'`)
 )
 
@@ -56,6 +57,11 @@ func seedOrganisation(t testing.TB, engine storetest.Engine, accounts, groups, r
 		count int
 	}{{seedAccounts, accounts}, {seedDevices, 2}, {seedGroups, groups}, {seedMembers, groups - 1}, {seedAudit, records}, {seedAuditCounter, records}} {
 		if err := database.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.Exec(step.query, step.count); return err }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if engine == storetest.Postgres { // as autovacuum would
+		if err := database.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.Exec(analyze); return err }); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -89,7 +89,7 @@ test('she signs in elsewhere; a wrong password and an unknown address get one an
   assert.match(second, /Chrome · Linux.*Last used/)
 })
 
-// Row DV9: and nothing is left in this one.
+// Row DV9: and only the trust roots and the key for a remote wipe are left in this one.
 test('signed out everywhere, the other browser is out as well', { timeout: 300_000 }, async () => {
   await bob.do(() => document.querySelector('[data-action=everywhere]').click())
   await bob.do(() => document.querySelector('[data-action=everywhere-confirm]').click())
@@ -99,7 +99,7 @@ test('signed out everywhere, the other browser is out as well', { timeout: 300_0
     const names = await done((await done(indexedDB.open('sotto'))).transaction('account').objectStore('account').getAllKeys())
     return [...names, ...Object.keys(localStorage)]
   })
-  assert.deepEqual(kept, ['trust'])
+  assert.deepEqual(kept, ['encrypted retiredKeys', 'trust'])
   await until('Alice is told when she looks at the page again', () => alice.do(() => {
     document.dispatchEvent(new Event('visibilitychange'))
     return window.sotto.account.state.ended === 'revoked'
@@ -164,9 +164,13 @@ test('tokens that were changed, are for the other side, or were taken from anoth
   // What the browser keeps, as somebody who has its disk would change it; returns what was there.
   const plant = (p, tokens) => p.do(async (set) => {
     const done = (r) => new Promise((resolve, reject) => { r.onsuccess = () => resolve(r.result); r.onerror = () => reject(r.error) })
-    const store = (await done(indexedDB.open('sotto'))).transaction('account', 'readwrite').objectStore('account')
-    const { grant, ...kept } = await done(store.get('session'))
-    await done(store.put({ ...kept, grant: { ...grant, ...set } }, 'session'))
+    const database = await done(indexedDB.open('sotto'))
+    const store = () => database.transaction('account', 'readwrite').objectStore('account')
+    const record = await done(store().get('encrypted session'))
+    const cipher = { name: 'AES-GCM', iv: record.iv, additionalData: new TextEncoder().encode('session') }
+    const { grant, ...kept } = JSON.parse(new TextDecoder().decode(await crypto.subtle.decrypt(cipher, record.key, record.data)))
+    const data = await crypto.subtle.encrypt(cipher, record.key, new TextEncoder().encode(JSON.stringify({ ...kept, grant: { ...grant, ...set } })))
+    await done(store().put({ ...record, data }, 'encrypted session'))
     new BroadcastChannel('sotto-account').postMessage('')
     return grant
   }, tokens)

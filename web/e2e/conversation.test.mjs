@@ -326,6 +326,6 @@ test('signing out erases the outbox and closes the page', { timeout }, async () 
   assert.deepEqual(await bob.page.evaluate(async () => {
     const settle = (request) => new Promise((resolve) => { request.onsuccess = () => resolve(request.result) })
     return settle((await settle(indexedDB.open('sotto'))).transaction('account').objectStore('account').getAllKeys())
-  }), ['trust'])
+  }), ['encrypted retiredKeys', 'trust'])
   assert.deepEqual([alice, bob, mio].flatMap((device) => device.errors), [])
 })

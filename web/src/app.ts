@@ -4,6 +4,7 @@
 
 import { Account } from './account/account';
 import type { AccountState } from './account/agent';
+import { followDevicePolicy } from './account/devicepolicy';
 import { PageIdentity } from './account/pageidentity';
 import { authorizeBy, failureOf, roomCode } from './api';
 import { AudioSinks, warningHz } from './audio';
@@ -88,7 +89,7 @@ export class App {
     this.store.subscribe(encryptionAnnouncer({ notice: (text) => this.notice(text), playWarning: () => void this.sinks.chime(warningHz) }));
     authorizeBy((method, path, refused) => this.account.do.authorization(method, path, refused).catch(() => null));
     this.account.store.subscribe((s) => this.known(s));
-    setInterval(() => { if (this.state.screen === 'meeting') this.account.active(); }, 60_000);
+    followDevicePolicy(this);
   }
 
   get state(): State {

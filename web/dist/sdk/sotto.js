@@ -9752,7 +9752,20 @@ var _g = class {
 }, vg = (e, t) => t === "screen" ? `${e}/screen` : e, yg = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
-}), bg = {
+}), bg = (e) => Math.min(6e4, 1e3 * e / 3);
+function xg(e, t, n = globalThis) {
+	for (let r of [
+		"pointerdown",
+		"keydown",
+		"wheel"
+	]) n.addEventListener(r, e, {
+		passive: !0,
+		capture: !0,
+		...t ? { signal: t } : {}
+	});
+}
+// src/account/kms.ts
+var Sg = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -9760,7 +9773,7 @@ var _g = class {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, xg = class {
+}, Cg = class {
 	caller;
 	asking;
 	shown = "";
@@ -9779,13 +9792,13 @@ var _g = class {
 		});
 	}
 	async createKeys(e, t) {
-		return Eg(await this.ask("create", "/keys", {
+		return Og(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return Dg((await this.ask("retrieve", e)).key);
+		return kg((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "" } = (await this.ask("retrieve", e)).key, r = C(t.k ?? ""), i = await crypto.subtle.importKey("raw", r, "HKDF", !1, ["deriveKey"]);
@@ -9795,12 +9808,12 @@ var _g = class {
 		};
 	}
 	async bindKey(e, t) {
-		return Dg((await this.ask("update", e, { resourceUri: t })).key);
+		return kg((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...Cg(t),
+			...Tg(t),
 			more: !0
 		}));
 	}
@@ -9808,7 +9821,7 @@ var _g = class {
 		return this.whole(await this.ask("retrieve", e));
 	}
 	async resourceKeys(e, t = {}) {
-		return Eg(await this.ask("retrieve", `${e}/keys`, t));
+		return Og(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -9829,16 +9842,16 @@ var _g = class {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new i(n, r);
-		return String(Sg(t).output);
+		return String(wg(t).output);
 	}
 	close() {
 		this.asking.close();
 	}
 	async whole(e) {
-		let t = Cg(e), n = [...t.authorizations];
+		let t = Tg(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Cg(e).authorizations;
-			if (n.push(...a), n.length > wg) throw new i("internal", `more than ${wg} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), a = Tg(e).authorizations;
+			if (n.push(...a), n.length > Eg) throw new i("internal", `more than ${Eg} users`);
 			r = e.more && a.length > 0;
 		}
 		return {
@@ -9866,7 +9879,7 @@ var _g = class {
 			requestId: Tr(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), Sg(await this.reach(t))) : Sg(n);
+		return n.status === 499 ? (this.asking.close(), wg(await this.reach(t))) : wg(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -9891,22 +9904,22 @@ var _g = class {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", Sg(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", wg(o), this.shown = i;
 	}
 };
-function Sg(e) {
+function wg(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	throw new i(bg[t] ?? "internal", String(e.reason ?? ""));
+	throw new i(Sg[t] ?? "internal", String(e.reason ?? ""));
 }
-var Cg = (e) => ({
-	...Tg,
+var Tg = (e) => ({
+	...Dg,
 	...e.resource
-}), wg = 5e4, Tg = {
+}), Eg = 5e4, Dg = {
 	keyUris: [],
 	authorizations: []
-}, Eg = (e) => Promise.all((e.keys ?? []).map(Dg));
-async function Dg(e) {
+}, Og = (e) => Promise.all((e.keys ?? []).map(kg));
+async function kg(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -9914,7 +9927,7 @@ async function Dg(e) {
 	};
 }
 // src/account/pending.ts
-var Og = class {
+var Ag = class {
 	host;
 	device = null;
 	withheld = null;
@@ -9943,17 +9956,51 @@ var Og = class {
 		let { withheld: e, device: t } = this;
 		e && t && (this.withheld = this.device = null, await this.host.vault.delete("signIn"), await this.host.openSession(e, t));
 	}
-}, kg = {
+}, jg = "/v1/session/wipe", Mg = class {
+	host;
+	running = Promise.resolve();
+	constructor(e) {
+		this.host = e;
+	}
+	async retireKey() {
+		let e = await this.host.vault.get("session");
+		if (!e) return;
+		let t = (await this.listRetiredKeys()).filter(({ device: t }) => t.jwk.x !== e.device.jwk.x);
+		await this.host.vault.put("retiredKeys", [...t, {
+			user: e.grant.user.id,
+			device: e.device
+		}].slice(-100));
+	}
+	check() {
+		return this.running = this.running.then(async () => {
+			await this.isPending() && await this.wipe();
+		}).catch(() => void 0), this.running;
+	}
+	async listRetiredKeys() {
+		return await this.host.vault.get("retiredKeys") ?? [];
+	}
+	async isPending() {
+		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
+		for (let e of t) if (e && (await this.host.request("GET", jg, { device: e })).pending) return !0;
+		return !1;
+	}
+	async wipe() {
+		let { vault: e } = this.host;
+		await this.host.erase(), await e.delete("signIn");
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", jg, { device: e });
+		await e.delete("retiredKeys"), this.host.finish();
+	}
+}, Ng = {
 	service: "unknown",
 	user: null,
 	device: "",
 	fingerprint: "",
 	ended: "",
 	changed: null
-}, Ag = 1e4, jg = 3e4, Mg = 6e5, Ng = class {
+}, Pg = 1e4, Fg = 2e3, Ig = 6e5, Lg = class {
 	pendingSignIn;
 	with;
-	state = kg;
+	state = Ng;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -9962,9 +10009,18 @@ var Og = class {
 	kms = null;
 	timer;
 	checked = 0;
+	lastActivity = 0;
+	wipe;
 	learning = null;
 	constructor(e) {
-		this.with = e, this.pendingSignIn = new Og({
+		this.with = e, this.wipe = new Mg({
+			vault: e.vault,
+			request: (e, t, n) => this.request(e, t, n),
+			erase: async () => {
+				await this.leave("revoked"), await e.eraseSiteData?.();
+			},
+			finish: () => e.wiped?.()
+		}), this.pendingSignIn = new Ag({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			request: (e, t, n) => this.request(e, t, n),
@@ -9972,7 +10028,7 @@ var Og = class {
 		});
 	}
 	async start() {
-		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.look(1e3);
+		this.known = await this.with.vault.get("trust") ?? null, await this.reload(), this.look(1e3), this.wipe.check();
 	}
 	async reload() {
 		await this.loadFingerprint(), this.take(await this.with.vault.get("session") ?? null);
@@ -10065,7 +10121,7 @@ var Og = class {
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await Pg(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await Rg(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -10076,7 +10132,7 @@ var Og = class {
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await Pg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		let r = e.split("."), i = await Rg(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
 		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => mg(C(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
@@ -10097,7 +10153,7 @@ var Og = class {
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + Mg ? null : kr(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + Ig ? null : kr(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
@@ -10110,14 +10166,23 @@ var Og = class {
 		});
 	}
 	async check() {
-		!this.kept || Date.now() - this.checked < Ag || (this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {}));
+		if (!(Date.now() - this.checked < Pg)) {
+			if (!this.kept) return this.wipe.check();
+			this.checked = Date.now(), await this.authorized("GET", "/v1/me").catch(() => {});
+		}
 	}
 	async active() {
 		let e = Date.now();
-		!this.kept?.grant.idleSeconds || e - this.kept.seen < jg || await this.keep({
-			...this.kept,
-			seen: e
-		});
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < Fg)) {
+			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
+			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
+				let t = await this.with.vault.get("session");
+				t && t.seen < e && await this.keep({
+					...t,
+					seen: e
+				});
+			});
+		}
 	}
 	async trustChanged() {
 		let { doubted: e } = this;
@@ -10131,7 +10196,7 @@ var Og = class {
 	async openKms() {
 		let { grant: e, device: t } = await this.fresh(), { kms: n } = await this.organisation(e.user.email);
 		if (!n) throw new i("no_keys");
-		return new xg(dg(n), this.with.origin, {
+		return new Cg(dg(n), this.with.origin, {
 			id: e.device.id,
 			device: t,
 			token: async (e = "") => {
@@ -10193,8 +10258,8 @@ var Og = class {
 			if (t(e)) return this.take(e), e;
 			try {
 				return await this.keep(await this.renewed(e));
-			} catch (e) {
-				throw a(e).code === "unauthorized" && await this.end("revoked"), e;
+			} catch (t) {
+				throw a(t).code === "unauthorized" && (await this.end(Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		});
 	}
@@ -10210,38 +10275,44 @@ var Og = class {
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		return ng(e.user.id) ? Fg(await this.request("POST", "/v1/session/key", {
+		if (ng(e.user.id)) return zg(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
-		}), t, n) : Fg(await this.request("POST", "/v1/session/refresh", {
+		}), t, n);
+		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
+		return zg(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
-		}), t, n);
+		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(Fg(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.keep(zg(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
 	}
 	async end(e) {
-		await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), this.take(null, e), this.with.tell();
+		await this.wipe.retireKey(), await this.with.vault.delete("session"), await this.with.vault.delete("outbox"), this.take(null, e), this.with.tell();
 	}
 	take(e, t = "") {
 		e?.grant.device.id !== this.kept?.grant.device.id && (this.kms?.then((e) => e.close(), () => {}), this.kms = null), this.kept = e, this.show({
 			user: e?.grant.user ?? null,
 			device: e?.grant.device.id ?? "",
-			ended: t
+			ended: t,
+			disabledFeatures: e?.grant.disabledFeatures ?? []
 		}), this.plan();
 	}
+	findIdleDeadline({ grant: e, seen: t }) {
+		return e.idleSeconds ? Math.max(t, this.lastActivity) + 1e3 * e.idleSeconds : Infinity;
+	}
 	plan() {
-		if (clearTimeout(this.timer), !this.kept) return;
-		let { renewAt: e, seen: t, grant: n } = this.kept, r = n.idleSeconds ? t + 1e3 * n.idleSeconds : Infinity;
-		this.timer = setTimeout(() => {
-			Date.now() >= r ? this.leave("idle") : this.fresh().catch(() => {
-				this.timer = setTimeout(() => this.plan(), Ag);
-			});
-		}, Math.max(0, Math.min(e, r) - Date.now()));
+		clearTimeout(this.timer);
+		let { kept: e } = this, t = e ? this.findIdleDeadline(e) : Infinity, n = t - bg(e?.grant.idleSeconds ?? 0), r = Date.now() >= n;
+		r !== (this.state.idleWarning ?? !1) && this.show({ idleWarning: r }), e && (this.timer = setTimeout(() => {
+			if (Date.now() >= t) return void this.leave("idle");
+			if (Date.now() < e.renewAt) return this.plan();
+			this.timer = setTimeout(() => this.plan(), Pg), this.fresh().catch(() => void 0);
+		}, Math.max(0, Math.min(e.renewAt, r ? t : n) - Date.now())));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
@@ -10256,8 +10327,8 @@ var Og = class {
 			...e
 		}, this.with.changed(this.state);
 	}
-}, Pg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
-function Fg(e, t, n) {
+}, Rg = (e) => Promise.all(e.map(async (e) => S(await We(e))));
+function zg(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -10265,35 +10336,91 @@ function Fg(e, t, n) {
 		renewAt: Date.now() + 800 * e.expiresIn
 	};
 }
+// src/account/encryptedvault.ts
+var Bg = (e) => e === "trust" || e === "outbox", Vg = (e) => `encrypted ${e}`;
+async function Hg(e, t) {
+	let n = [], r = JSON.stringify(t, (e, t) => t instanceof CryptoKey ? { $key: n.push(t) - 1 } : t instanceof Uint8Array ? { $bytes: S(new Uint8Array(t)) } : t), i = await crypto.subtle.generateKey({
+		name: "AES-GCM",
+		length: 256
+	}, !1, ["encrypt", "decrypt"]), a = crypto.getRandomValues(/* @__PURE__ */ new Uint8Array(12));
+	return {
+		key: i,
+		iv: a,
+		keys: n,
+		data: await crypto.subtle.encrypt({
+			name: "AES-GCM",
+			iv: a,
+			additionalData: v(e)
+		}, i, v(r))
+	};
+}
+async function Ug(e, { key: t, iv: n, data: r, keys: i }) {
+	let a = new TextDecoder().decode(await crypto.subtle.decrypt({
+		name: "AES-GCM",
+		iv: n,
+		additionalData: v(e)
+	}, t, r));
+	return JSON.parse(a, (e, t) => typeof t?.$key == "number" ? i[t.$key] : typeof t?.$bytes == "string" ? C(t.$bytes) : t);
+}
+function Wg(e) {
+	async function t(t) {
+		let n = await e.get(t);
+		if (Bg(t)) return n;
+		n !== void 0 && await e.move(t, Vg(t), await Hg(t, n)).catch(() => void 0);
+		let r = await e.get(Vg(t));
+		return r ? Ug(t, r).catch(() => void 0) : n && e.get(t);
+	}
+	return {
+		get: (e) => t(e),
+		put: async (t, n) => Bg(t) ? e.write(t, n, []) : e.write(Vg(t), await Hg(t, n), [t]),
+		delete: (t) => e.write(t, void 0, [t, Vg(t)])
+	};
+}
 // src/account/vault.ts
-var Ig = "account";
-async function Lg(e = "sotto") {
+var Gg = "account";
+async function Kg(e = "sotto") {
 	try {
 		let t = indexedDB.open(e, 1);
-		return t.onupgradeneeded = () => t.result.createObjectStore(Ig), zg(await Rg(t));
+		return t.onupgradeneeded = () => t.result.createObjectStore(Gg), Yg(Wg(Jg(await qg(t))));
 	} catch {
-		return Bg();
+		return Xg();
 	}
 }
-function Rg(e) {
+function qg(e) {
 	return new Promise((t, n) => {
 		e.onsuccess = () => t(e.result), e.onerror = () => n(e.error);
 	});
 }
-function zg(e) {
+function Jg(e) {
 	let t = (t) => new Promise((n, r) => {
-		let i = e.transaction(Ig, "readwrite", { durability: "strict" });
-		t(i.objectStore(Ig)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
-	}), n = Bg();
+		let i = e.transaction(Gg, "readwrite", { durability: "strict" });
+		t(i.objectStore(Gg)), i.oncomplete = () => n(), i.onabort = () => r(i.error);
+	});
 	return {
-		get: async (t) => await n.get(t) ?? Rg(e.transaction(Ig).objectStore(Ig).get(t)),
-		put: (e, r) => t((t) => t.put(r, e)).then(() => n.delete(e), () => n.put(e, r)),
-		delete: async (e) => {
-			await n.delete(e), await t((t) => t.delete(e));
+		get: (t) => qg(e.transaction(Gg).objectStore(Gg).get(t)),
+		write: (e, n, r) => t((t) => {
+			n !== void 0 && t.put(n, e);
+			for (let e of r) t.delete(e);
+		}),
+		move: (e, n, r) => t((t) => {
+			let [i, a] = [t.count(e), t.count(n)];
+			a.onsuccess = () => {
+				i.result > 0 && a.result === 0 && t.put(r, n), t.delete(e);
+			};
+		})
+	};
+}
+function Yg(e) {
+	let t = Xg();
+	return {
+		get: async (n) => await t.get(n) ?? e.get(n),
+		put: (n, r) => e.put(n, r).then(() => t.delete(n), () => t.put(n, r)),
+		delete: async (n) => {
+			await t.delete(n), await e.delete(n);
 		}
 	};
 }
-function Bg() {
+function Xg() {
 	let e = {};
 	return {
 		get: async (t) => e[t],
@@ -10306,13 +10433,13 @@ function Bg() {
 	};
 }
 // src/account/name.ts
-var Vg = [
+var Zg = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Hg = [
+], Qg = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -10321,12 +10448,12 @@ var Vg = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Ug(e) {
+function $g(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(Vg), t(Hg)].filter(Boolean).join(" · ");
+	return [t(Zg), t(Qg)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var Wg = class {
+var e_ = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -10367,7 +10494,7 @@ var Wg = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Gg = "/api/v1/messaging", Kg = 65536, qg = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), Jg = (e) => e.slice(e.lastIndexOf("@") + 1), Yg = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, Xg = 3e3, Zg = 5e3, Qg = (e, t) => `${e}/${t}`, $g = class {
+}, t_ = "/api/v1/messaging", n_ = 65536, r_ = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), i_ = (e) => e.slice(e.lastIndexOf("@") + 1), a_ = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, o_ = 3e3, s_ = 5e3, c_ = (e, t) => `${e}/${t}`, l_ = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -10381,17 +10508,17 @@ var Wg = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: Qg(e, t),
+			key: c_(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < Xg || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < o_ || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(Qg(e, t))?.keys() ?? []];
+		return [...this.typists.get(c_(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -10414,13 +10541,13 @@ var Wg = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = Qg(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), Zg)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = c_(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), s_)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, e_ = 3e4, t_ = 4e3, n_ = 6, r_ = /* @__PURE__ */ new Set([
+}, u_ = 3e4, d_ = 4e3, f_ = 6, p_ = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -10429,19 +10556,19 @@ var Wg = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), i_ = (e, t) => a(e).code === t, a_ = (e) => r_.has(a(e).code);
-function o_(e) {
-	return Math.min(200 * 2 ** e, t_) * (.5 + Math.random() / 2);
+]), m_ = (e, t) => a(e).code === t, h_ = (e) => p_.has(a(e).code);
+function g_(e) {
+	return Math.min(200 * 2 ** e, d_) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!a_(e) || t + 1 === n_) throw e;
-		await new Promise((e) => setTimeout(e, o_(t)));
+		if (!h_(e) || t + 1 === f_) throw e;
+		await new Promise((e) => setTimeout(e, g_(t)));
 	}
 }
-var s_ = class {
+var __ = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -10462,8 +10589,8 @@ var s_ = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Gg + t, {
-			signal: AbortSignal.timeout(e_),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + t_ + t, {
+			signal: AbortSignal.timeout(u_),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -10484,7 +10611,7 @@ var s_ = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Gg + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, t_ + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -10494,21 +10621,21 @@ var s_ = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, c_ = 200, l_ = 320, u_ = 16, d_ = 5e3, f_ = class {
+}, v_ = 200, y_ = 320, b_ = 16, x_ = 5e3, S_ = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${Jg(e.backend.account)}`;
+		this.services = e, this.suffix = `@${i_(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= l_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += c_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + c_)))));
+		let t = e.filter((e) => e.length <= y_).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += v_) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + v_)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -10518,13 +10645,13 @@ var s_ = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(Jg)])].slice(0, u_), n = (e) => t.indexOf(Jg(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(i_)])].slice(0, b_), n = (e) => t.indexOf(i_(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, d_));
+			}, x_));
 		}
 	}
 	remember(e) {
@@ -10541,8 +10668,8 @@ var s_ = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, p_ = 2 ** 31, m_ = 4 << 20, h_ = 12, g_ = 255, __ = (e) => Math.max(1, Math.ceil(e / m_));
-function v_(e) {
+}, C_ = 2 ** 31, w_ = 4 << 20, T_ = 12, E_ = 255, D_ = (e) => Math.max(1, Math.ceil(e / w_));
+function O_(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: Ue(t),
@@ -10550,71 +10677,71 @@ function v_(e) {
 		size: e
 	};
 }
-function y_(e = []) {
+function k_(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function b_(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > g_ ? [
+function A_(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > E_ ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var x_ = (e) => typeof e == "object" && e ? e : {}, S_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function C_(e) {
-	let { id: t, key: n, size: r } = x_(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && S_(r, 0, p_) ? {
+var j_ = (e) => typeof e == "object" && e ? e : {}, M_ = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function N_(e) {
+	let { id: t, key: n, size: r } = j_(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && M_(r, 0, C_) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function w_(e) {
-	let [t, { width: n, height: r }] = [C_(e), x_(e)];
-	return t && t.size <= 524288 && S_(n, 1, 1024) && S_(r, 1, 1024) ? {
+function P_(e) {
+	let [t, { width: n, height: r }] = [N_(e), j_(e)];
+	return t && t.size <= 524288 && M_(n, 1, 1024) && M_(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function T_(e) {
+function F_(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = x_(e), [i, a] = [C_(e), w_(r)];
+		let { name: t, type: n, preview: r } = j_(e), [i, a] = [N_(e), P_(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: b_(t),
+			name: A_(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function E_({ id: e, size: t }, n) {
+function I_({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var D_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
-async function O_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(h_));
+var L_ = ({ key: e }, t) => crypto.subtle.importKey("raw", C(e), "AES-GCM", !1, [t]);
+async function R_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(T_));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: E_(e, t)
-	}, await D_(e, "encrypt"), n)));
+		additionalData: I_(e, t)
+	}, await L_(e, "encrypt"), n)));
 }
-async function k_(e, t, n) {
+async function z_(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, h_),
-		additionalData: E_(e, t)
-	}, a = await crypto.subtle.decrypt(r, await D_(e, "decrypt"), n.subarray(h_)).catch(() => null);
+		iv: n.subarray(0, T_),
+		additionalData: I_(e, t)
+	}, a = await crypto.subtle.decrypt(r, await L_(e, "decrypt"), n.subarray(T_)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var A_ = "sotto messaging 1", j_ = 128, M_ = 12, N_ = 16, P_ = 64;
-function F_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var B_ = "sotto messaging 1", V_ = 128, H_ = 12, U_ = 16, W_ = 64;
+function G_({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		A_,
+		B_,
 		e,
 		t,
 		n,
@@ -10622,34 +10749,34 @@ function F_({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function I_(e) {
+function K_(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${A_} content`)
+		info: v(`${B_} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function L_(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / j_) * j_).fill(32);
+function q_(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / V_) * V_).fill(32);
 	return n.set(t), n;
 }
-function R_(e) {
-	return M_ + L_(e).length + N_;
+function J_(e) {
+	return H_ + q_(e).length + U_;
 }
-async function z_(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(M_)), i = await crypto.subtle.encrypt({
+async function Y_(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(H_)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: F_(t)
-	}, e, L_(n));
+		additionalData: G_(t)
+	}, e, q_(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function B_(e) {
+function X_(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -10658,48 +10785,48 @@ function B_(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > P_) return null;
+		if ("[{".includes(e) && ++r > W_) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function V_(e, t, n) {
+async function Z_(e, t, n) {
 	try {
 		let r = C(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, M_),
-			additionalData: F_(t)
+			iv: r.subarray(0, H_),
+			additionalData: G_(t)
 		};
-		return B_(await crypto.subtle.decrypt(i, e, r.subarray(M_)));
+		return X_(await crypto.subtle.decrypt(i, e, r.subarray(H_)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var H_ = 32, U_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function W_(e) {
+var Q_ = 32, $_ = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function ev(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = T_(e.files);
+	let i = F_(e.files);
 	return {
 		text: t,
-		mentions: U_(n),
+		mentions: $_(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function G_(e) {
-	if (R_(e) > 65536) throw new i("too_large", `a message has at most ${Kg} bytes of ciphertext`);
+function tv(e) {
+	if (J_(e) > 65536) throw new i("too_large", `a message has at most ${n_} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function K_(e) {
+function nv(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function q_(e, t, n) {
+async function rv(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -10709,14 +10836,14 @@ async function q_(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: U_((await e.open({
-			...K_(n),
+		emoji: $_((await e.open({
+			...nv(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= H_ && m.set(n, [...m.get(n) ?? [], e]);
-	let h = W_(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= Q_ && m.set(n, [...m.get(n) ?? [], e]);
+	let h = ev(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -10735,9 +10862,9 @@ async function q_(e, t, n) {
 	};
 }
 // src/messaging/zip.ts
-var J_ = 65535, Y_ = 4294967295, X_ = 20, Z_ = 45, Q_ = 8, $_ = 2056, ev;
-function tv(e, t) {
-	let n = ev ??= Int32Array.from({ length: 256 }, (e, t) => {
+var iv = 65535, av = 4294967295, ov = 20, sv = 45, cv = 8, lv = 2056, uv;
+function dv(e, t) {
+	let n = uv ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -10745,7 +10872,7 @@ function tv(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function nv(e) {
+function fv(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -10755,7 +10882,7 @@ function nv(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* rv(e) {
+async function* pv(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -10763,41 +10890,41 @@ async function* rv(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* iv(e, t) {
-	let n = $(2, $_, Q_, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* mv(e, t) {
+	let n = $(2, lv, cv, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = v(t.name), o = y($(4, 67324752), $(2, X_), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), o = y($(4, 67324752), $(2, ov), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = tv(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = dv(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of rv(nv(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= Y_) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of pv(fv(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= av) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= Y_ ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Z_ : X_;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Y_)), e, f)), a += o.length + l + d.length;
+		let f = a >= av ? y($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? sv : ov;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, av)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield av(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield hv(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function av(e, t, n) {
-	let r = Math.min(e, J_), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Y_), Math.min(n, Y_)), $(2, 0));
-	return e < J_ && t < Y_ && n < Y_ ? i : y($(4, 101075792), $(8, 44), $(2, Z_, Z_), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function hv(e, t, n) {
+	let r = Math.min(e, iv), i = y($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, av), Math.min(n, av)), $(2, 0));
+	return e < iv && t < av && n < av ? i : y($(4, 101075792), $(8, 44), $(2, sv, sv), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var ov = 1, sv = "the content cannot be decrypted";
-function cv(e) {
+var gv = 1, _v = "the content cannot be decrypted";
+function vv(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var lv = (e) => e.length > 0 ? e : void 0;
-async function* uv(e, t = []) {
+var yv = (e) => e.length > 0 ? e : void 0;
+async function* bv(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var dv = class {
+var xv = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -10807,7 +10934,7 @@ var dv = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return nv(iv(this.listEntries(e, t), this.started));
+		return fv(mv(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -10835,7 +10962,7 @@ var dv = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: uv(a, n)
+					content: bv(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -10845,7 +10972,7 @@ var dv = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: ov,
+			format: gv,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -10853,7 +10980,7 @@ var dv = class {
 		};
 		yield {
 			name: "export.json",
-			content: uv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
+			content: bv({ value: v(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -10864,11 +10991,11 @@ var dv = class {
 			Object.assign(t, {
 				title: a || void 0,
 				peer: s || void 0,
-				error: o ? sv : void 0
+				error: o ? _v : void 0
 			}), t.members = (await e.members.list()).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
 			for (let a = 0, o = !0; o;) {
-				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => q_(i, e.resource, t))));
+				let s = await r.call("GET", `/spaces/${e.id}/history?limit=200&after=${a}`), c = await Promise.all(s.messages.map((t) => Q(() => rv(i, e.resource, t))));
 				yield v(c.map((t) => `${JSON.stringify(this.convertMessage(e, t, n))}\n`).join("")), t.messages += c.length, a = c.at(-1)?.sequence ?? 0, o = s.more && c.length > 0;
 			}
 		} catch (e) {
@@ -10878,10 +11005,10 @@ var dv = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* rv(e.files.open(t));
+			yield* pv(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (a_(e) || t === "unauthorized") throw e;
+			if (h_(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -10891,7 +11018,7 @@ var dv = class {
 		for (let e of a === "text" ? [o] : [o, ...f]) this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let m = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${cv(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${vv(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -10909,13 +11036,13 @@ var dv = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: lv(f),
+			accounts: yv(f),
 			reactions: p.size > 0 ? Object.fromEntries(p) : void 0,
-			files: lv(m),
-			error: t.unreadable ? sv : void 0
+			files: yv(m),
+			error: t.unreadable ? _v : void 0
 		};
 	}
-}, fv = class {
+}, Sv = class {
 	space;
 	transport;
 	report;
@@ -10962,12 +11089,12 @@ var dv = class {
 		};
 		for (let e of n) this.report(e, e.sequence > r);
 	}
-}, pv = /* @__PURE__ */ new Set([
+}, Cv = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), mv = class {
+]), wv = class {
 	store;
 	submit;
 	changed;
@@ -11013,7 +11140,7 @@ var dv = class {
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (a_(e) || pv.has(n)) throw e;
+				if (h_(e) || Cv.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -11029,16 +11156,16 @@ var dv = class {
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, o_(t.failures++));
+		}, g_(t.failures++));
 	}
-}, hv = class {
+}, Tv = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw i_(e, "not_found") ? new i("no_push") : e;
+			throw m_(e, "not_found") ? new i("no_push") : e;
 		}), n = C(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -11057,15 +11184,15 @@ var dv = class {
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!i_(e, "not_found")) throw e;
+			if (!m_(e, "not_found")) throw e;
 		});
 	}
-}, gv = "[\\p{Script=Latin}\\p{Nd}]", _v = RegExp(`^${gv}`, "u"), vv = RegExp(`${gv}$`, "u"), yv = /[^][\p{M}\uff9e\uff9f]*/gu, bv = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), xv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function Sv(e, t) {
-	let n = t.map(bv).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (_v.test(e) ? `(?<!${gv})` : "") + xv(e) + (vv.test(e) ? `(?!${gv})` : ""));
+}, Ev = "[\\p{Script=Latin}\\p{Nd}]", Dv = RegExp(`^${Ev}`, "u"), Ov = RegExp(`${Ev}$`, "u"), kv = /[^][\p{M}\uff9e\uff9f]*/gu, Av = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), jv = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Mv(e, t) {
+	let n = t.map(Av).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Dv.test(e) ? `(?<!${Ev})` : "") + jv(e) + (Ov.test(e) ? `(?!${Ev})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(yv)) for (r += bv(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(kv)) for (r += Av(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -11079,32 +11206,32 @@ function Sv(e, t) {
 	}
 	return a;
 }
-function Cv(e, t) {
-	let n = bv(e), r = bv(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (_v.test(e) ? `(?<!${gv})` : "") + xv(e) + (vv.test(e) ? `${gv}*` : "");
+function Nv(e, t) {
+	let n = Av(e), r = Av(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Dv.test(e) ? `(?<!${Ev})` : "") + jv(e) + (Ov.test(e) ? `${Ev}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var wv = 1024, Tv = 50;
-async function Ev(e, t, n) {
+var Pv = 1024, Fv = 50;
+async function Iv(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > wv) throw new i("too_large", `a query has at most ${wv} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Tv) throw new i("bad_request", `limit must be 1 to ${Tv}`);
+	if (new TextEncoder().encode(r).length > Pv) throw new i("too_large", `a query has at most ${Pv} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Fv) throw new i("bad_request", `limit must be 1 to ${Fv}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Ov(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Rv(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Dv(e, t, {
+		if ((await e.list()).includes("search")) return await Lv(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!i_(e, "no_consent")) throw e;
+		if (!m_(e, "no_consent")) throw e;
 	}
-	return Ov(t, n, a);
+	return Rv(t, n, a);
 }
-async function Dv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Lv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -11126,12 +11253,12 @@ async function Dv(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Ov(e, t, n) {
+function Rv(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Cv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Nv([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -11148,7 +11275,7 @@ function Ov(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var kv = 429e5, Av = class {
+var zv = 429e5, Bv = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -11159,7 +11286,7 @@ var kv = 429e5, Av = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => i_(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => m_(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -11169,7 +11296,7 @@ var kv = 429e5, Av = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > kv) throw new i("stale_channel");
+			if (s < 0 || s > zv) throw new i("stale_channel");
 			let c = Tr(), f = {
 				resource: l,
 				key: u,
@@ -11196,7 +11323,7 @@ var kv = 429e5, Av = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw i_(e, "stale_channel") && c(), e;
+			throw m_(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -11210,7 +11337,7 @@ var kv = 429e5, Av = class {
 			createdAt: Date.now()
 		};
 	}
-}, jv = "/events", Mv = 2e4, Nv = 3e4, Pv = class {
+}, Vv = "/events", Hv = 2e4, Uv = 3e4, Wv = class {
 	url;
 	transport;
 	listener;
@@ -11221,7 +11348,7 @@ var kv = 429e5, Av = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Gg + jv, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + t_ + Vv, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -11229,7 +11356,7 @@ var kv = 429e5, Av = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Mv, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Hv, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -11246,12 +11373,12 @@ var kv = 429e5, Av = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(o_(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(g_(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(Mv, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", jv, e).catch(() => null);
+		this.schedule(Hv, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Vv, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -11262,43 +11389,43 @@ var kv = 429e5, Av = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(o_(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(g_(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Nv, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Uv, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Fv = 6e5;
-async function Iv({ signal: e, waiting: t }, n) {
+}, Gv = 6e5;
+async function Kv({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Fv)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Gv)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!a_(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, o_(r)));
+		if (!h_(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, g_(r)));
 	}
 	throw new i("cancelled");
 }
-var Lv = class {
+var qv = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Iv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Kv(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * m_)), s >= __(e.size)) return;
-			let o = await t.slice(s * m_, (s + 1) * m_).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * w_)), s >= D_(e.size)) return;
+			let o = await t.slice(s * w_, (s + 1) * w_).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await O_(e, s, o);
-			await Iv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await R_(e, s, o);
+			await Kv(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -11306,27 +11433,27 @@ var Lv = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Iv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Kv(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return k_(e, t, new Uint8Array(r));
+		return z_(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Rv = "image/jpeg", zv = 640, Bv = .8, Vv = 50 << 20;
-async function Hv(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Vv) return null;
+}, Jv = "image/jpeg", Yv = 640, Xv = .8, Zv = 50 << 20;
+async function Qv(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Zv) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, zv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Yv / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Rv,
-				quality: Bv
+				type: Jv,
+				quality: Xv
 			})
 		};
 	} catch {
@@ -11335,7 +11462,7 @@ async function Hv(e) {
 		t?.close();
 	}
 }
-function Uv(e) {
+function $v(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -11354,7 +11481,7 @@ function Uv(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var Wv = 3, Gv = 20, Kv = class extends EventTarget {
+var ey = 3, ty = 20, ny = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -11367,25 +11494,25 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await I_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, Wv);) {
+		let n = await K_(await crypto.subtle.importKey("raw", C(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, ey);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await V_(n, {
+			let o = await Z_(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = Uv(s);
+			}, a), s = C(typeof o?.image == "string" ? o.image : ""), c = $v(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Rv })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Jv })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > Gv && this.cache.delete(a), r;
+		return a && this.cache.size > ty && this.cache.delete(a), r;
 	}
-}, qv = class {
+}, ry = class {
 	name;
 	size;
 	host;
@@ -11400,7 +11527,7 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = b_(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = A_(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -11440,10 +11567,10 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > p_) throw new i("file_too_large", `a file has at most ${p_} bytes`);
-		let r = await this.storeFile(e), a = await Hv(this.source);
+		if (this.size > C_) throw new i("file_too_large", `a file has at most ${C_} bytes`);
+		let r = await this.storeFile(e), a = await Qv(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...v_(a.image.size),
+			...O_(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -11458,16 +11585,22 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!i_(e, "upload_missing")) throw e;
+			if (!m_(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = v_(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = O_(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, Jv = "sotto.upload ", Yv = 1728e5, Xv = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, iy = "sotto.upload ", ay = 1728e5, oy = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), Zv = class {
+]);
+function sy() {
+	try {
+		for (let e of Object.keys(localStorage)) e.startsWith(iy) && localStorage.removeItem(e);
+	} catch {}
+}
+var cy = class {
 	backend;
 	writer;
 	resource;
@@ -11478,15 +11611,15 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(Jv))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(iy))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < Yv)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < ay)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === Xv(e) ? C_(i) : null;
+					}, a.sealed), o = i?.source === oy(e) ? N_(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -11500,9 +11633,9 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: Xv(t)
+					source: oy(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(Jv + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(iy + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -11513,29 +11646,29 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(Jv + e);
+			localStorage.removeItem(iy + e);
 		} catch {}
 	}
-}, Qv = 50, $v = 3e5, ey = class {
+}, ly = 50, uy = 3e5, dy = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new Kv(t, r.id), this.host = {
+		this.documents = new ny(t, r.id), this.host = {
 			changed: n,
-			chunks: new Lv(t, r.id),
-			log: new Zv(e, i, Yg(r)),
+			chunks: new qv(t, r.id),
+			log: new cy(e, i, a_(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new qv(this.host, e);
+		return new ry(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === __(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === D_(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -11543,9 +11676,9 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout($v) }), r = Uv(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(uy) }), r = $v(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Rv });
+		let a = new Blob([n], { type: Jv });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -11556,13 +11689,13 @@ var Wv = 3, Gv = 20, Kv = class extends EventTarget {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > Qv && this.previews.delete(n);
+		n && this.previews.size > ly && this.previews.delete(n);
 	}
-}, ty = 1e4;
-function ny({ authId: e }, t) {
+}, fy = 1e4;
+function py({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var ry = class {
+var my = class {
 	services;
 	space;
 	repairMembers;
@@ -11576,14 +11709,14 @@ var ry = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: Yg(this.space),
+				resource: a_(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw i_(e, "stale_epoch") && this.forgetKey(), e;
+				throw m_(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
@@ -11592,20 +11725,20 @@ var ry = class {
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < ty) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < fy) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(Jg).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(Yg(t)), c = t.domain === Jg(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(Yg(t)));
+		if (t.peer && ![t.peer, r.account].map(i_).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(a_(t)), c = t.domain === i_(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(a_(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(ny(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(py(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, iy = class {
+}, hy = class {
 	services;
 	space;
 	writer;
@@ -11623,12 +11756,12 @@ var ry = class {
 		})) ?? null;
 	}
 	get hasExternal() {
-		let e = Jg(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => Jg(t) !== e) ?? !1;
+		let e = i_(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => i_(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate)).map((e) => ({
-			account: ny(e, this.space),
+			account: py(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
@@ -11650,7 +11783,7 @@ var ry = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !i_(n, e)) throw n;
+			if (!t || !m_(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -11658,21 +11791,21 @@ var ry = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== Jg(this.services.backend.account);
+		return this.space.domain !== i_(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) Jg(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) i_(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(Yg(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(a_(this.space)))).authorizations;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
 		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
@@ -11686,22 +11819,22 @@ var ry = class {
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await this.fetchAuthorizations()).map((e) => ny(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(Yg(this.space), t, e));
+		let n = new Set((await this.fetchAuthorizations()).map((e) => py(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(a_(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!a_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!h_(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
 		let { kms: t } = this.services.backend;
 		await Q(async () => {
-			let n = (await t.resource(Yg(this.space))).authorizations.find((t) => ny(t, this.space) === e);
+			let n = (await t.resource(a_(this.space))).authorizations.find((t) => py(t, this.space) === e);
 			n && await t.deauthorize(n.uri);
 		});
 	}
@@ -11709,10 +11842,10 @@ var ry = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && Jg(e.account) === this.space.domain);
+		let e = await this.list(), t = e.filter((e) => e.account !== this.services.backend.account && i_(e.account) === this.space.domain);
 		t[0] && e.some((e) => e.moderator) && !t.some((e) => e.moderator) && await this.promote(t[0].account);
 	}
-}, ay = class {
+}, gy = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -11760,7 +11893,7 @@ var ry = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, oy = class {
+}, _y = class {
 	id;
 	resource;
 	members;
@@ -11777,10 +11910,10 @@ var ry = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = Yg(t), this.path = `/spaces/${t.id}`, this.writer = new ry(e, t, () => this.members.list()), this.members = new iy(e, t, this.writer), this.files = new ey(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = a_(t), this.path = `/spaces/${t.id}`, this.writer = new my(e, t, () => this.members.list()), this.members = new hy(e, t, this.writer), this.files = new dy(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === Jg(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === i_(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -11801,7 +11934,7 @@ var ry = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new ay((t) => this.history({
+		let t = this.timelines.get(e) ?? new gy((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -11822,7 +11955,7 @@ var ry = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		G_(n);
+		tv(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -11844,7 +11977,7 @@ var ry = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(K_(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(nv(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -11875,7 +12008,7 @@ var ry = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: y_(n.files)
+			files: k_(n.files)
 		}))());
 	}
 	async update(e) {
@@ -11914,7 +12047,7 @@ var ry = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async absorb(e) {
-		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => q_(t, this.resource, e))));
+		let { keyring: t, account: n } = this.services.backend, r = await Promise.all(e.map((e) => Q(() => rv(t, this.resource, e))));
 		for (let e of r) {
 			let { sequence: t, sender: r, kind: i, accounts: a, created: o } = e;
 			this.timelines.get(e.thread)?.merge(e), t > this.state.sequence && (this.state = {
@@ -11941,10 +12074,10 @@ var ry = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, sy = (e) => e.map((e) => ({
+}, vy = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), cy = class e {
+})), yy = class e {
 	account;
 	directory;
 	outbox;
@@ -11968,20 +12101,20 @@ var ry = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new s_(e),
+			transport: new __(e),
 			changed: t
-		}, this.channel = new Av(this.services), this.push = new hv(this.services.transport), this.directory = new f_(this.services), this.outbox = new mv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Pv(e.origin, this.services.transport, {
+		}, this.channel = new Bv(this.services), this.push = new Tv(this.services.transport), this.directory = new S_(this.services), this.outbox = new wv(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Wv(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new $g(this.socket, t);
+		}), this.activity = new l_(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw i_(e, "not_found") ? new i("no_messaging") : e;
+			throw m_(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -12015,7 +12148,7 @@ var ry = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: sy(t)
+			members: vy(t)
 		});
 	}
 	async openDirect(e) {
@@ -12029,11 +12162,11 @@ var ry = class {
 		return this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: sy([e])
+			members: vy([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		G_(n);
+		tv(n);
 		let r = Tr();
 		return await this.outbox.add({
 			id: r,
@@ -12044,10 +12177,10 @@ var ry = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Ev(this.channel, this.spaces, e);
+		return Iv(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new dv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new xv(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -12088,8 +12221,8 @@ var ry = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!qg(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new oy(this.services, e), r = new fv(n, this.started ? {
+		if (!r_(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new _y(this.services, e), r = new Sv(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -12126,11 +12259,11 @@ var ry = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), o_(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), g_(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			i_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			m_(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -12147,7 +12280,7 @@ var ry = class {
 			}
 		}
 	}
-}, ly = 4096, uy = class {
+}, by = 4096, xy = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -12158,7 +12291,7 @@ var ry = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await z_(n, e, t)
+			data: await Y_(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -12166,7 +12299,7 @@ var ry = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && V_(r, n, t.data);
+		return r && Z_(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -12174,9 +12307,9 @@ var ry = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= ly && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= by && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await I_(t)
+			key: await K_(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -12186,7 +12319,7 @@ var ry = class {
 			throw t;
 		}
 	}
-}, dy = class {
+}, Sy = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -12246,46 +12379,45 @@ var ry = class {
 	}
 };
 // sdk/src/messaging.ts
-async function fy({ server: e, credentials: t, secondFactorCode: n, identityFingerprint: r }) {
-	let { origin: i } = new URL(e), a = `sotto ${i}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(i + String(e), t), c = await Lg(a);
-	r && await py(c, s, r);
+async function Cy({ server: e, credentials: t, secondFactorCode: n, identityFingerprint: r }) {
+	let { origin: i } = new URL(e), a = `sotto ${i}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(i + String(e), t), c = await Kg(a);
+	r && await wy(c, s, r);
 	let l = new BroadcastChannel(a), u = {
-		state: kg,
+		state: Ng,
 		device: "",
 		client: null
-	}, d = new Ng({
+	}, d = new Lg({
 		origin: i,
 		vault: c,
-		deviceName: Ug(navigator.userAgent),
+		deviceName: $g(navigator.userAgent),
 		fetch: s,
 		alone: o("account"),
 		tell: () => l.postMessage(""),
+		eraseSiteData: async () => sy(),
 		changed(e) {
 			u.state = e, e.device !== u.device && u.client?.close();
 		}
 	});
 	if (await d.start(), l.onmessage = () => void d.reload(), await d.check(), !u.state.user) {
 		let { email: e, password: r } = await t();
-		await (n ? new Wg(d.pendingSignIn).signInWithCode(e, r, n) : d.signIn(e, r));
+		await (n ? new e_(d.pendingSignIn).signInWithCode(e, r, n) : d.signIn(e, r));
 	}
 	u.device = u.state.device;
-	let f = await my(i, d, c, o("outbox"));
-	u.client = f, addEventListener("online", () => f.reconnect());
-	for (let e of ["pointerdown", "keydown"]) addEventListener(e, () => void d.active(), { passive: !0 });
-	return f;
+	let f = await Ty(i, d, c, o("outbox"));
+	return u.client = f, addEventListener("online", () => f.reconnect()), xg(() => void d.active()), f;
 }
-async function py(e, t, n) {
+async function wy(e, t, n) {
 	let r = await e.get("trust") ?? await ug(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await lg(r, n));
 }
-async function my(e, t, n, r) {
-	return cy.start({
+async function Ty(e, t, n, r) {
+	return yy.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new uy(() => t.keys()),
-		outbox: new dy(n, r),
+		keyring: new xy(() => t.keys()),
+		outbox: new Sy(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -12295,27 +12427,27 @@ async function my(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function hy() {
+function Ey() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function gy({ server: e, id: t, key: n, identityFingerprint: r }) {
-	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = Bg();
-	r && await py(o, a, r);
-	let s = null, c = new Ng({
+async function Dy({ server: e, id: t, key: n, identityFingerprint: r }) {
+	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = Xg();
+	r && await wy(o, a, r);
+	let s = null, c = new Lg({
 		origin: i,
 		vault: o,
 		deviceName: "",
 		fetch: a,
-		alone: hy(),
+		alone: Ey(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || s?.close();
 		}
 	});
-	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await my(i, c, o, hy()), s;
+	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await Ty(i, c, o, Ey()), s;
 }
-export { i as Failure, _g as Meeting, r as SottoRoom, gy as connectBot, fy as connectMessaging, ng as isBot, gg as join, Sv as locateMatches };
+export { i as Failure, _g as Meeting, r as SottoRoom, Dy as connectBot, Cy as connectMessaging, ng as isBot, gg as join, Mv as locateMatches };

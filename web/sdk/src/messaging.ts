@@ -2,6 +2,7 @@
 
 import { Agent, nobody } from '../../src/account/agent';
 import type { AccountState } from '../../src/account/agent';
+import { onUserActivity } from '../../src/account/idle';
 import { keepExpectedRoots } from '../../src/account/issuer';
 import { deviceName } from '../../src/account/name';
 import { SignInService } from '../../src/account/signinservice';
@@ -13,6 +14,7 @@ import { MessagingClient } from '../../src/messaging/client';
 import { Keyring } from '../../src/messaging/keyring';
 import { OutboxStore } from '../../src/messaging/outboxstore';
 import type { Lock } from '../../src/messaging/outboxstore';
+import { eraseUploadLog } from '../../src/messaging/uploadlog';
 
 /** The options of {@link connectMessaging}. */
 export interface MessagingOptions {
@@ -41,6 +43,7 @@ export async function connectMessaging({ server, credentials, secondFactorCode, 
   const session: { state: AccountState; device: string; client: MessagingClient | null } = { state: nobody, device: '', client: null };
   const agent = new Agent({
     origin, vault, deviceName: deviceName(navigator.userAgent), fetch: fetchFromServer, alone: lock('account'), tell: () => tabs.postMessage(''),
+    eraseSiteData: async () => eraseUploadLog(), // the rest of the origin's storage is the application's
     changed(state) {
       session.state = state;
       if (state.device !== session.device) session.client?.close();
@@ -57,7 +60,7 @@ export async function connectMessaging({ server, credentials, secondFactorCode, 
   const client = await startClient(origin, agent, vault, lock('outbox'));
   session.client = client;
   addEventListener('online', () => client.reconnect());
-  for (const type of ['pointerdown', 'keydown']) addEventListener(type, () => void agent.active(), { passive: true }); // for the idle timeout
+  onUserActivity(() => void agent.active());
   return client;
 }
 

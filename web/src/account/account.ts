@@ -6,12 +6,14 @@ import { createStore } from '../store';
 import type { Store } from '../store';
 import { nobody } from './agent';
 import type { AccountState, Agent } from './agent';
+import type { Feature } from './identity';
+import { activityIntervalMs, onUserActivity } from './idle';
 import type { Kms } from './kms';
+import { eraseSiteData, followWipes } from './sitedata';
 import type { AgentCall, KmsCall, Question, Said } from './worker';
 
 type Remote<T, K extends keyof T> = { readonly [M in K]: T[M] };
 
-const activeMs = 30_000;
 const noWorker = () => new Failure('internal', 'no worker');
 
 export class Account {
@@ -22,6 +24,7 @@ export class Account {
   readonly keys: Remote<Kms, KmsCall> = this.remote<Kms, KmsCall>('kms');
   private readonly worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
   private readonly waiting = new Map<number, { resolve: (result: unknown) => void; reject: (e: Failure) => void }>();
+  private readonly reloadTabs = followWipes();
   private asked = 0;
   private told = 0;
   private missing = false; // the worker
@@ -30,7 +33,7 @@ export class Account {
     this.worker.onmessage = ({ data }: MessageEvent<Said>) => this.heard(data);
     this.worker.onerror = () => { if (this.state.service === 'unknown') this.miss(); };
     document.addEventListener('visibilitychange', () => { if (document.visibilityState === 'visible') this.do.check().catch(() => undefined); });
-    for (const type of ['pointerdown', 'keydown'] as const) addEventListener(type, () => this.active(), { passive: true });
+    onUserActivity(() => this.active());
   }
 
   get state(): AccountState {
@@ -52,9 +55,14 @@ export class Account {
   /** The person has done something, or is in a meeting. */
   active(): void {
     const now = Date.now();
-    if (!this.state.user || now - this.told < activeMs) return;
+    if (!this.state.user || now - this.told < activityIntervalMs) return;
     this.told = now;
     void this.do.active();
+  }
+
+  /** Reports whether the UI should offer a feature. The servers enforce the switches. */
+  allows(feature: Feature): boolean {
+    return !this.state.disabledFeatures?.includes(feature);
   }
 
   /** The methods of one of the worker's services. */
@@ -81,6 +89,8 @@ export class Account {
 
   private heard(said: Said): void {
     if ('state' in said) return this.store.dispatch(said.state);
+    if ('erase' in said) return void eraseSiteData().then(() => true, () => false).then((erased) => said.erase.postMessage(erased));
+    if ('wiped' in said) return this.reloadTabs();
     const waiting = this.waiting.get(said.id);
     this.waiting.delete(said.id);
     if ('result' in said) waiting?.resolve(said.result);

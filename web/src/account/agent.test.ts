@@ -12,7 +12,7 @@ beforeEach(() => vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout
 afterEach(() => vi.useRealTimers());
 
 /** Tabs of one browser: they share a vault, and hear of its changes. */
-function browser(people: People) {
+function browser(people: People, eraseSiteData = async (): Promise<void> => undefined) {
   const vault = memory();
   const tabs: { agent: Agent; state: AccountState }[] = [];
   let queue: Promise<unknown> = Promise.resolve();
@@ -21,7 +21,7 @@ function browser(people: People) {
     async tab() {
       const tab = {} as { agent: Agent; state: AccountState };
       tab.agent = new Agent({
-        origin: 'https://a', deviceName: 'Test', vault, fetch: people.fetch, connect: people.service.connect,
+        origin: 'https://a', deviceName: 'Test', vault, fetch: people.fetch, connect: people.service.connect, eraseSiteData,
         alone: (work) => {
           const done = queue.then(work);
           queue = done.catch(() => {});
@@ -179,6 +179,36 @@ test('a sign-in that nobody uses ends', async () => {
   await eventually(() => expect(people.sessions.size).toBe(0));
 });
 
+test('a refresh reports the idle time, and input after a sleep comes too late (row DV3)', async () => {
+  const people = new People();
+  people.idleSeconds = 600;
+  const tab = await browser(people).tab();
+  await tab.agent.signUp(alice);
+  await minutes(4);
+  await eventually(() => expect(people.asked).toContainEqual(expect.stringMatching(/refresh\?idleSeconds=24\d$/)));
+  await tab.agent.devices();
+  vi.setSystemTime(Date.now() + 600_000); // no timer fires
+  await tab.agent.active();
+  expect(tab.state).toMatchObject({ user: null, ended: 'idle' });
+});
+
+test('a wipe of an ended session is confirmed only once the data is erased (row DV2)', async () => {
+  const people = new People();
+  const erase = vi.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('locked')).mockResolvedValue();
+  const a = browser(people, erase);
+  const { agent } = await a.tab();
+  await agent.signUp(alice);
+  const { thumbprint } = [...people.sessions.values()][0]!;
+  await agent.signOut();
+  await agent.check();
+  expect(erase).not.toHaveBeenCalled();
+  people.pendingWipes.add(thumbprint);
+  await agent.check();
+  expect([erase.mock.calls.length, people.pendingWipes.size]).toEqual([1, 1]);
+  await agent.check();
+  expect([erase.mock.calls.length, people.pendingWipes.size, await a.vault.get('retiredKeys')]).toEqual([2, 0, undefined]);
+});
+
 test('a server that wants a nonce gets it', async () => {
   const people = new People();
   people.nonce = 'n1';
@@ -197,6 +227,7 @@ test('another service than the known one gets nothing until a person says so', a
   expect((await browser(people).tab()).state.changed).toBeNull(); // nobody has signed in there
   people.roots = [der('other'), der('root')]; // one more is no change
   expect((await a.tab()).state.changed).toBeNull();
+  await eventually(() => expect(people.asked).toContain('GET /v1/session/wipe')); // by that tab, of the known service
   people.roots = [der('strict')];
   people.asked.length = 0;
   const tab = await a.tab();

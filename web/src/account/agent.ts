@@ -10,7 +10,8 @@ import { base64url, fromBase64, sha256 } from './bytes';
 import { newDevice, proof } from './device';
 import type { Device } from './device';
 import { Identity, isBot } from './identity';
-import type { DirectoryEntry, Grant, Organisation, Request, SignedIn, User } from './identity';
+import type { DirectoryEntry, Feature, Grant, Organisation, Request, SignedIn, User } from './identity';
+import { warningLeadMs } from './idle';
 import { fetchIssuer, fingerprintOf } from './issuer';
 import type { Issuer } from './issuer';
 import { Kms } from './kms';
@@ -19,6 +20,7 @@ import { PendingSignIn } from './pending';
 import { inPairs, inWords, offered, readKnown, same } from './trust';
 import type { Known } from './trust';
 import type { Vault } from './vault';
+import { RemoteWipe } from './wipe';
 
 /** What the browser keeps of a sign-in. */
 export interface Kept {
@@ -37,6 +39,9 @@ export interface AccountState {
   readonly fingerprint: string;
   /** Why nobody is signed in any more: signed out elsewhere, or unused for too long. */
   readonly ended: '' | 'revoked' | 'idle';
+  readonly disabledFeatures?: readonly Feature[];
+  /** The idle timeout is about to end the session. */
+  readonly idleWarning?: boolean;
   /** Domains and fingerprints, when the service that answers is not the one that this browser knows. */
   readonly changed: { readonly known: readonly string[]; readonly offered: readonly string[] } | null;
 }
@@ -57,10 +62,14 @@ export interface Surroundings {
   tell(): void;
   changed(state: AccountState): void;
   connect?: Way['connect'];
+  /** For a remote wipe: erases what the site has stored outside the vault. */
+  eraseSiteData?(): Promise<void>;
+  /** A remote wipe has been confirmed. */
+  wiped?(): void;
 }
 
 const checkMs = 10_000; // a page that is looked at again asks this often at most
-const seenMs = 30_000;
+const seenMs = 2000; // activity is stored this often at most
 // An attestation lasts 11 minutes beyond renewAt. The last minute is left for joining.
 const attestationGraceMs = 10 * 60_000;
 
@@ -77,10 +86,20 @@ export class Agent {
   private kms: Promise<Kms> | null = null;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private checked = 0;
+  private lastActivity = 0; // ahead of Kept.seen until it is stored
+  private readonly wipe: RemoteWipe;
   private learning: Promise<Known> | null = null;
 
   constructor(surroundings: Surroundings) {
     this.with = surroundings;
+    this.wipe = new RemoteWipe({
+      vault: surroundings.vault, request: (method, path, request) => this.request(method, path, request),
+      erase: async () => {
+        await this.leave('revoked');
+        await surroundings.eraseSiteData?.();
+      },
+      finish: () => surroundings.wiped?.(),
+    });
     this.pendingSignIn = new PendingSignIn({
       vault: surroundings.vault, deviceName: surroundings.deviceName,
       request: (method, path, request) => this.request(method, path, request),
@@ -93,6 +112,7 @@ export class Agent {
     this.known = (await this.with.vault.get('trust')) ?? null;
     await this.reload();
     this.look(1000);
+    void this.wipe.check();
   }
 
   /** Another tab has signed in or out, or has fresh tokens. */
@@ -231,16 +251,23 @@ export class Agent {
 
   /** The page is looked at again: sees whether the sign-in still counts. */
   async check(): Promise<void> {
-    if (!this.kept || Date.now() - this.checked < checkMs) return;
+    if (Date.now() - this.checked < checkMs) return;
+    if (!this.kept) return this.wipe.check();
     this.checked = Date.now();
     await this.authorized('GET', '/v1/me').catch(() => {});
   }
 
-  /** The person has done something. */
+  /** Records user activity for the idle timeout. */
   async active(): Promise<void> {
     const now = Date.now();
-    if (!this.kept?.grant.idleSeconds || now - this.kept.seen < seenMs) return;
-    await this.keep({ ...this.kept, seen: now });
+    if (!this.kept?.grant.idleSeconds || now - this.lastActivity < seenMs) return;
+    if (now >= this.findIdleDeadline(this.kept)) return this.leave('idle'); // timers stop while the computer sleeps
+    this.lastActivity = now;
+    this.plan();
+    await this.with.alone(async () => { // or it could overwrite another tab's new refresh token
+      const kept = await this.with.vault.get('session');
+      if (kept && kept.seen < now) await this.keep({ ...kept, seen: now });
+    });
   }
 
   /** A person has decided that the service that he was shown is the right one. What was kept was for the other one. */
@@ -353,7 +380,10 @@ export class Agent {
       try {
         return await this.keep(await this.renewed(kept));
       } catch (e) {
-        if (failureOf(e).code === 'unauthorized') await this.end('revoked');
+        if (failureOf(e).code === 'unauthorized') {
+          await this.end(Date.now() >= this.findIdleDeadline(kept) ? 'idle' : 'revoked');
+          void this.wipe.check();
+        }
         throw e;
       }
     });
@@ -370,7 +400,10 @@ export class Agent {
 
   private async renewed({ grant, device, seen }: Kept): Promise<Kept> {
     if (isBot(grant.user.id)) return keeping(await this.request<Grant>('POST', '/v1/session/key', { body: { id: grant.user.id }, device }), device, seen);
-    return keeping(await this.request<Grant>('POST', '/v1/session/refresh', { body: { refreshToken: grant.refreshToken }, device }), device, seen);
+    const lastActivity = grant.idleSeconds ? Math.max(seen, this.lastActivity) : Date.now(); // a new timeout starts now
+    const idleSeconds = Math.floor((Date.now() - lastActivity) / 1000);
+    const path = `/v1/session/refresh${idleSeconds > 0 ? `?idleSeconds=${idleSeconds}` : ''}`;
+    return keeping(await this.request<Grant>('POST', path, { body: { refreshToken: grant.refreshToken }, device }), device, lastActivity);
   }
 
   private async begin(grant: Grant, device: Device): Promise<void> {
@@ -387,6 +420,7 @@ export class Agent {
   }
 
   private async end(why: AccountState['ended']): Promise<void> {
+    await this.wipe.retireKey();
     await this.with.vault.delete('session');
     await this.with.vault.delete('outbox');
     this.take(null, why);
@@ -399,20 +433,29 @@ export class Agent {
       this.kms = null;
     }
     this.kept = kept;
-    this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended });
+    this.show({ user: kept?.grant.user ?? null, device: kept?.grant.device.id ?? '', ended, disabledFeatures: kept?.grant.disabledFeatures ?? [] });
     this.plan();
   }
 
-  // Fresh tokens before they are needed; and the end of a sign-in that nobody uses.
+  private findIdleDeadline({ grant, seen }: Kept): number {
+    return grant.idleSeconds ? Math.max(seen, this.lastActivity) + 1000 * grant.idleSeconds : Infinity;
+  }
+
+  // Schedules the next of the token refresh, the idle warning and the idle timeout.
   private plan(): void {
     clearTimeout(this.timer);
-    if (!this.kept) return;
-    const { renewAt, seen, grant } = this.kept;
-    const idleAt = grant.idleSeconds ? seen + 1000 * grant.idleSeconds : Infinity;
+    const { kept } = this;
+    const idleAt = kept ? this.findIdleDeadline(kept) : Infinity;
+    const warnAt = idleAt - warningLeadMs(kept?.grant.idleSeconds ?? 0);
+    const idleWarning = Date.now() >= warnAt;
+    if (idleWarning !== (this.state.idleWarning ?? false)) this.show({ idleWarning });
+    if (!kept) return;
     this.timer = setTimeout(() => {
-      if (Date.now() >= idleAt) void this.leave('idle');
-      else void this.fresh().catch(() => { this.timer = setTimeout(() => this.plan(), checkMs); });
-    }, Math.max(0, Math.min(renewAt, idleAt) - Date.now()));
+      if (Date.now() >= idleAt) return void this.leave('idle');
+      if (Date.now() < kept.renewAt) return this.plan();
+      this.timer = setTimeout(() => this.plan(), checkMs); // if the refresh fails or hangs
+      this.fresh().catch(() => undefined);
+    }, Math.max(0, Math.min(kept.renewAt, idleWarning ? idleAt : warnAt) - Date.now()));
   }
 
   private async loadFingerprint(): Promise<void> {

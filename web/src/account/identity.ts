@@ -18,6 +18,9 @@ export function isBot(account: string): boolean {
 
 export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string }
 
+/** What an administrator can turn off for an account. */
+export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots';
+
 /** What sign-up, sign-in and refresh answer. */
 export interface Grant {
   kmsToken: string;
@@ -28,6 +31,7 @@ export interface Grant {
   user: User;
   device: { id: string; name: string };
   idleSeconds?: number;
+  disabledFeatures?: readonly Feature[];
   attestation?: string; // an older service issues none
 }
 

@@ -1,10 +1,12 @@
-// What this browser keeps of an account, in IndexedDB: there alone can keys be
-// kept that nobody can read.
+// The local store of an account. It is in IndexedDB, the only storage that holds non-extractable keys.
 
 import type { StoredOutbox } from '../messaging/outboxstore';
 import type { Device } from './device';
+import { encryptVault } from './encryptedvault';
+import type { RecordStore } from './encryptedvault';
 import type { Known } from './trust';
 import type { Kept } from './agent';
+import type { RetiredKey } from './wipe';
 
 export interface Contents {
   device: Device;
@@ -12,6 +14,7 @@ export interface Contents {
   session: Kept;
   signIn: Device; // the key of an unfinished sign-in
   outbox: StoredOutbox;
+  retiredKeys: readonly RetiredKey[];
 }
 
 export interface Vault {
@@ -25,9 +28,9 @@ const store = 'account';
 /** The vault of this origin. Without IndexedDB, as in some private windows, it lasts as long as the page. */
 export async function openVault(database = 'sotto'): Promise<Vault> {
   try {
-    const request = indexedDB.open(database, 1);
+    const request = indexedDB.open(database, 1); // an open tab of an earlier release would block a higher version
     request.onupgradeneeded = () => request.result.createObjectStore(store);
-    return stored(await settled(request));
+    return withMemoryFallback(encryptVault(openRecords(await settled(request))));
   } catch {
     return memory();
   }
@@ -40,20 +43,38 @@ function settled<T>(request: IDBRequest<T>): Promise<T> {
   });
 }
 
-function stored(db: IDBDatabase): Vault {
-  const write = (change: (s: IDBObjectStore) => void) => new Promise<void>((resolve, reject) => {
+function openRecords(db: IDBDatabase): RecordStore {
+  const transact = (change: (s: IDBObjectStore) => void) => new Promise<void>((resolve, reject) => {
     const transaction = db.transaction(store, 'readwrite', { durability: 'strict' });
     change(transaction.objectStore(store));
     transaction.oncomplete = () => resolve();
     transaction.onabort = () => reject(transaction.error);
   });
-  const refused = memory(); // some private windows keep texts, but no keys
   return {
-    get: async (name) => (await refused.get(name)) ?? settled(db.transaction(store).objectStore(store).get(name)),
-    put: (name, value) => write((s) => s.put(value, name)).then(() => refused.delete(name), () => refused.put(name, value)),
+    get: (name) => settled(db.transaction(store).objectStore(store).get(name)),
+    write: (name, value, remove) => transact((s) => {
+      if (value !== undefined) s.put(value, name);
+      for (const other of remove) s.delete(other);
+    }),
+    move: (from, to, value) => transact((s) => {
+      const [source, target] = [s.count(from), s.count(to)];
+      target.onsuccess = () => {
+        if (source.result > 0 && target.result === 0) s.put(value, to);
+        s.delete(from);
+      };
+    }),
+  };
+}
+
+/** Some private windows store text but no keys. */
+function withMemoryFallback(vault: Vault): Vault {
+  const refused = memory();
+  return {
+    get: async (name) => (await refused.get(name)) ?? vault.get(name),
+    put: (name, value) => vault.put(name, value).then(() => refused.delete(name), () => refused.put(name, value)),
     delete: async (name) => {
       await refused.delete(name);
-      await write((s) => s.delete(name));
+      await vault.delete(name);
     },
   };
 }

@@ -20,10 +20,18 @@ export interface Question { id: number; of: 'agent' | 'kms' | 'keyring' | 'outbo
 export type Said =
   | { id: number; result: unknown }
   | { id: number; failure: { code: string; message: string; retryAfterMs: number } }
-  | { state: AccountState };
+  | { state: AccountState }
+  | { erase: MessagePort } // the page erases its site data, and replies whether that succeeded
+  | { wiped: true };
 
 const say = (said: Said) => postMessage(said);
 const tabs = new BroadcastChannel('sotto-account');
+
+const eraseSiteData = (): Promise<void> => new Promise((resolve, reject) => {
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = ({ data }: MessageEvent<boolean>) => (data ? resolve() : reject(new Failure('internal', 'site data was not erased')));
+  postMessage({ erase: port2 } satisfies Said, { transfer: [port2] });
+});
 
 const started = (async () => {
   const vault = await openVault();
@@ -33,6 +41,7 @@ const started = (async () => {
     alone: (work) => navigator.locks.request('sotto-account', work) as ReturnType<typeof work>,
     tell: () => tabs.postMessage(''),
     changed: (state) => say({ state }),
+    eraseSiteData, wiped: () => say({ wiped: true }),
   });
   await agent.start();
   tabs.onmessage = () => void agent.reload();

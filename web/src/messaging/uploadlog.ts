@@ -15,6 +15,13 @@ interface Entry { created: number; resource: string; sealed: Sealed }
 
 const identify = ({ name, size, lastModified }: File): string => JSON.stringify([name, size, lastModified]);
 
+/** Removes all entries, for a remote wipe. */
+export function eraseUploadLog(): void {
+  try {
+    for (const name of Object.keys(localStorage)) if (name.startsWith(prefix)) localStorage.removeItem(name);
+  } catch { /* nothing was stored */ }
+}
+
 export class UploadLog {
   private readonly backend: Backend;
   private readonly writer: Writer;

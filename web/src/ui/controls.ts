@@ -101,7 +101,7 @@ export function controlsView(app: App, stage: { aside(): void }): View {
       const full = document.fullscreenElement !== null;
       entries.push(item('full', full ? 'shrink' : 'expand', t(full ? 'watch.shrink' : 'watch.expand'), () => void toggleFull()));
     }
-    if (role === 'host' && canRecord && !recordingBusy) {
+    if (role === 'host' && canRecord && !recordingBusy && (recording.active || app.account.allows('recording'))) {
       // No key: to be recorded must not be a slip of a finger.
       entries.push(null, item('record', 'record', t(recording.active ? 'control.record.stop' : 'control.record.start'), () => void app.record(!recording.active)));
     }

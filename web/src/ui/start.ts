@@ -23,6 +23,7 @@ export function startView(app: App): View {
   const later = h('button', { class: 'button', type: 'button', data: { action: 'schedule' }, on: { click: () => app.dialog('schedule') } }, icon('calendar'), h('span', {}, t('start.later')));
   const mine = h('button', { class: 'button', type: 'button', data: { action: 'personal' }, on: { click: () => void app.meetings.start('', true) } }, icon('home'), h('span', {}, t('start.mine')));
   const messages = pageLink(app, '/messages', 'button', icon('chat'), h('span', {}, t('start.messages')));
+  const restricted = h('p', { class: 'help', hidden: true, data: { feature: 'meetings' } }, t('policy.noMeetings'));
   const problem = problemBox();
   const link = h('input', {
     class: 'input', id: 'link', autocomplete: 'off', placeholder: t('start.link.placeholder'),
@@ -46,7 +47,7 @@ export function startView(app: App): View {
         h('h1', {}, t('app.tagline')),
         h('p', { class: 'lead' }, t('app.lead')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); void app.meetings.start(owner.value()); } } },
-          nameField, owner.element, create, h('div', { class: 'pair' }, later, mine), messages, recordings.element, problem.element),
+          nameField, owner.element, restricted, create, h('div', { class: 'pair' }, later, mine), messages, recordings.element, problem.element),
         h('p', { class: 'divider' }, t('start.or')),
         h('form', { class: 'stack', on: { submit: (e) => { e.preventDefault(); setBad(!app.meetings.goTo(link.value)); } } },
           h('div', { class: 'join-row' }, link, h('button', { class: 'button', type: 'submit', data: { action: 'go' } }, t('start.join'))),
@@ -57,7 +58,10 @@ export function startView(app: App): View {
     element,
     update(s) {
       nameField.hidden = app.account.state.user !== null; // the account has one
-      mine.hidden = messages.hidden = !nameField.hidden;
+      create.hidden = later.hidden = !app.account.allows('meetings');
+      mine.hidden = !nameField.hidden || create.hidden;
+      messages.hidden = !nameField.hidden || !app.account.allows('messaging');
+      restricted.hidden = !create.hidden;
       owner.update(s);
       coming.update(s);
       recordings.update(s);

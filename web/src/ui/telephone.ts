@@ -15,7 +15,8 @@ import type { View } from './view';
 
 const admitsTelephones = (s: State): boolean => s.encryption.pin !== 'zero-trust';
 const canDialIn = (s: State): boolean => admitsTelephones(s) && offersDialIn(s.dialIn) && s.code !== '';
-const canDialOut = (s: State): boolean => admitsTelephones(s) && s.screen === 'meeting' && s.role === 'host' && !!s.dialIn.dialOut;
+const canDialOut = (app: App, s: State): boolean =>
+  admitsTelephones(s) && s.screen === 'meeting' && s.role === 'host' && !!s.dialIn.dialOut && app.account.allows('telephone');
 
 /** Stands for a caller, whose name is a number and so has no initials. */
 export function phoneAvatar(): HTMLElement {
@@ -38,8 +39,8 @@ export function phoneButton(app: App): View {
     update(s) {
       if (s.panel === 'people' && !wasOpen) void refreshDialIn(app.store);
       wasOpen = s.panel === 'people';
-      element.hidden = !canDialIn(s) && !canDialOut(s);
-      for (const name of ['title', 'aria-label']) setAttribute(element, name, t(canDialOut(s) ? 'phone.invite' : 'phone.join'));
+      element.hidden = !canDialIn(s) && !canDialOut(app, s);
+      for (const name of ['title', 'aria-label']) setAttribute(element, name, t(canDialOut(app, s) ? 'phone.invite' : 'phone.join'));
     },
   };
 }
@@ -69,7 +70,7 @@ export function phoneDialog(app: App): View {
       details.update(s);
       form.update(s);
       frame.show(s.dialog === 'phone');
-      if (opens && canDialOut(s)) form.element.querySelector('input')?.select();
+      if (opens && canDialOut(app, s)) form.element.querySelector('input')?.select();
     },
   };
 }
@@ -126,7 +127,7 @@ function dialOutForm(app: App): View {
   return {
     element,
     update(s) {
-      element.hidden = !canDialOut(s);
+      element.hidden = !canDialOut(app, s);
       warning.hidden = s.encryption.mode !== 'encrypted';
       if (s.dialog !== 'phone') problem.say(null);
     },

@@ -14,6 +14,8 @@ export class People {
   readonly service = new FakeService('identity', (text) => this.answer(text as unknown as Question));
   readonly sessions = new Map<string, Session>();
   readonly asked: string[] = [];
+  /** By the thumbprint of the device key. */
+  readonly pendingWipes = new Set<string>();
   claim = 'first';
   idleSeconds = 0;
   expiresIn = 300;
@@ -39,7 +41,9 @@ export class People {
     if (path.startsWith('/v1/bootstrap')) return { status: 200, domain: 'example.org', name: 'Example', methods: ['password'], signUp: this.people.length ? 'open' : 'claim' };
     const proven = await this.proven(method, path, headers);
     if (typeof proven !== 'string') return proven;
-    switch (`${method} ${path}`) {
+    switch (`${method} ${path.replace(/\?.*/, '')}`) {
+      case 'GET /v1/session/wipe': return { status: 200, pending: this.pendingWipes.has(proven) };
+      case 'PUT /v1/session/wipe': this.pendingWipes.delete(proven); return { status: 204 };
       case 'POST /v1/accounts': {
         if (this.people.length === 0 && body['code'] !== this.claim) return { status: 410, code: 'code_spent' };
         if (this.people.some((p) => p.email === body['email'])) return { status: 409, code: 'conflict' };

@@ -74,7 +74,7 @@ export class Composer implements Part {
     const { client } = this.context;
     const [first, second] = client.activity.listTyping(this.space.id, this.thread);
     setText(this.typing, second ? m('typingMany') : first ? m('typingOne', { name: nameOf(client, first) }) : raw(''));
-    this.tray.update();
+    this.updateTray();
     this.sendButton.disabled = !this.canSubmit();
   }
 
@@ -87,10 +87,14 @@ export class Composer implements Part {
     this.setEditing({ message, mentions, text: mentions.decode(message.content?.text ?? '', (account) => nameOf(this.context.client, account)) });
   }
 
+  private updateTray(): void {
+    this.tray.setEnabled(!this.editing && this.context.app.account.allows('files'));
+  }
+
   private setEditing(editing: Composer['editing']): void {
     this.editing = editing;
     this.editBar.hidden = !editing;
-    this.tray.setEnabled(!editing);
+    this.updateTray();
     this.sendButton.ariaLabel = this.sendButton.title = m(editing ? 'save' : 'send');
     this.setValue((editing ?? this.draft).text);
     this.focus();

@@ -1,0 +1,61 @@
+// Erases what the page stores outside the vault, for a remote wipe. A worker cannot reach it.
+
+/** Settings of the machine rather than of its user. */
+const preserved = ['sotto.kiosk', 'sotto.language'];
+const noticeKey = 'sotto.wiped';
+const channelName = 'sotto-wipe';
+
+/** A browser that refuses access to a kind of storage has nothing in it. */
+async function open<T>(get: () => T | Promise<T>): Promise<T | undefined> {
+  try {
+    return await get();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Rejects if something that is stored cannot be removed, so that the wipe stays pending. */
+export async function eraseSiteData(): Promise<void> {
+  const local = await open(() => localStorage);
+  for (const key of Object.keys(local ?? {})) if (!preserved.includes(key)) local?.removeItem(key);
+  (await open(() => sessionStorage))?.clear();
+  for (const registration of await open(() => navigator.serviceWorker.getRegistrations()) ?? []) {
+    for (const notification of await open(() => registration.getNotifications()) ?? []) notification.close();
+    await registration.unregister();
+  }
+  const root = await open(() => navigator.storage.getDirectory());
+  const names: string[] = [];
+  if (root) for await (const name of (root as unknown as { keys(): AsyncIterable<string> }).keys()) names.push(name);
+  for (const name of names) await root?.removeEntry(name, { recursive: true });
+}
+
+/** Drops the tab's memory and session storage, and the tokens in its address. */
+function reloadTab(): void {
+  try {
+    sessionStorage.clear();
+    sessionStorage.setItem(noticeKey, '1');
+  } catch { /* no notice is shown */ }
+  history.replaceState(null, '', location.pathname);
+  location.reload();
+}
+
+/** Reloads this tab after a wipe in another one. Returns the function that reloads all tabs. */
+export function followWipes(): () => void {
+  const tabs = new BroadcastChannel(channelName);
+  tabs.onmessage = reloadTab;
+  return () => {
+    tabs.postMessage('');
+    reloadTab();
+  };
+}
+
+/** Reports, once, whether the tab was reloaded by a wipe. */
+export function takeWipeNotice(): boolean {
+  try {
+    const wiped = sessionStorage.getItem(noticeKey) !== null;
+    sessionStorage.removeItem(noticeKey);
+    return wiped;
+  } catch {
+    return false;
+  }
+}
