@@ -19,11 +19,6 @@ const MaxPage = 1000
 var (
 	insertCDR = Domain.Query(`INSERT INTO sip_cdrs (id, started_at, direction, trunk, room, caller, callee, body)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`)
-	selectCDRs = Domain.Query(`SELECT body FROM sip_cdrs
-		WHERE started_at >= ? AND started_at <= ? AND (started_at < ? OR id < ?)
-		AND (? = '' OR direction = ?) AND (? = '' OR trunk = ?) AND (? = '' OR room = ?)
-		AND (? = '' OR caller = ? OR callee = ?)
-		ORDER BY started_at DESC, id DESC LIMIT ?`)
 	deleteCDRs = Domain.Query(`DELETE FROM sip_cdrs WHERE id IN (SELECT id FROM sip_cdrs WHERE started_at < ? LIMIT 1000)`)
 )
 
@@ -107,16 +102,8 @@ func (s *Store) CDRs(ctx context.Context, f CDRFilter) (page []CDR, next string,
 	if f.Limit <= 0 || f.Limit > MaxPage {
 		f.Limit = MaxPage
 	}
-	direction, trunk, room, number := cleanText(f.Direction), cleanText(f.Trunk), cleanText(f.Room), cleanText(f.Number)
-	args := []any{since, until, until, untilID, direction, direction, trunk, trunk, room, room, number, number, number, f.Limit + 1}
 	err = s.db.View(ctx, func(tx *db.Tx) (err error) {
-		page, err = db.All(tx, selectCDRs, args, func(r db.Row) (c CDR, err error) {
-			var body string
-			if err = r.Scan(&body); err == nil {
-				err = json.Unmarshal([]byte(body), &c)
-			}
-			return c, err
-		})
+		page, err = queryCDRs(tx, f, []any{since, until, until, untilID}, f.Limit+1)
 		return err
 	})
 	if err != nil || len(page) <= f.Limit {
