@@ -99,7 +99,7 @@ func TestActivity(t *testing.T) {
 		"meeting participant.joined done: , " + ben + " " + ben + " x1",
 		"meeting participant.moderated done: mute, " + ann + " " + ben + " x1",
 		"meeting participant.left done: removed, " + ben + " " + ben + " x1",
-		"admin remove-participant done: ,  " + ben + " x1",
+		"admin remove-participant done: , admin-token " + ben + " x1",
 		"meeting participant.left done: leave, " + ann + " " + ann + " x1",
 		"meeting meeting.ended done: ,   x1",
 		"security call refused: /api/v1/meetings: Unauthorized,   x1",

@@ -205,4 +205,7 @@ func TestRelay(t *testing.T) {
 	if _, out, _ := r.ctl(t, "turn", "list"); out != "no allocations\n" {
 		t.Error(out)
 	}
+	if _, out, _ := r.ctl(t, "usage"); !regexp.MustCompile(`\ntotal .* [1-9]\d+\n$`).MatchString(out) {
+		t.Errorf("the usage report has no TURN traffic:\n%s", out)
+	}
 }

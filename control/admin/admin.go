@@ -6,6 +6,7 @@
 //
 // Guarantees:
 //   - Every request under /admin requires the bearer token, which is compared in constant time.
+//     The appliance accepts named tokens and accounts in front of this handler.
 //   - Every change is logged.
 //
 // The package opens no listener. The caller that serves the handler must restrict it to loopback
@@ -206,7 +207,7 @@ func guard(next http.Handler, cfg Config, log *slog.Logger) http.Handler {
 			}
 			cfg.Witness(Request{Remote: r.RemoteAddr, Status: http.StatusUnauthorized})
 			w.Header().Set("WWW-Authenticate", `Bearer realm="sotto admin"`)
-			problem.New(http.StatusUnauthorized, "missing or invalid admin token", "send Authorization: Bearer with the contents of the file admin-token in the node's data directory").Write(w)
+			problem.New(http.StatusUnauthorized, "missing or invalid admin token", "send Authorization: Bearer with the contents of the file admin/token in the node's data directory").Write(w)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-store")

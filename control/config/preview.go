@@ -41,6 +41,7 @@ func Preview(document []byte, running Config) *Report {
 		}
 	}
 	r.validateValues()
+	runningEntries = slices.Collect(entries(running))
 	for i, e := range newEntries {
 		if old := runningEntries[i]; literal(e.value, e.tag, true) == literal(old.value, old.tag, true) {
 			e.value.Set(old.value)

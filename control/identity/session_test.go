@@ -109,7 +109,7 @@ func TestTwoTokens(t *testing.T) {
 		text string
 		own  token.Audience
 		role string
-	}{{s.KMSToken, token.KMS, ""}, {s.CloudToken, token.Cloud, "moderator sees-keys changes-keys"}} {
+	}{{s.KMSToken, token.KMS, ""}, {s.CloudToken, token.Cloud, "moderator sees-keys changes-keys role:admin role:security"}} {
 		for _, a := range []token.Audience{token.KMS, token.Cloud, token.Join, token.Open} {
 			claims, err := f.Verify(c.text, a, r.clock.Now())
 			if a != c.own {

@@ -47,9 +47,10 @@ func (a adminAccounts) authenticate(r *http.Request) (adminaccess.Principal, err
 		}
 		return adminaccess.Principal{}, refusal
 	}
-	// The administrators of other organizations on the same identity service do not run this appliance.
+	// The administrators of other organizations on the same identity service do not run this appliance, and
+	// an integration does not inherit the roles of its user.
 	roles := slices.DeleteFunc(issuer.ListAccountRoles(claims.Role), func(role string) bool {
-		return claims.Domain != a.domain && role != adminaccess.Operator
+		return claims.IsIntegration() || claims.Domain != a.domain && role != adminaccess.Operator
 	})
 	return adminaccess.NewAccountPrincipal(claims.Subject, claims.Name, roles, claims.Expires), nil
 }

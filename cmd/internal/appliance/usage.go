@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	turnUsageInterval = 10 * time.Second
+	turnUsageInterval = time.Minute / 2
 	// staleMeetingAge is when a meeting that has moved to another node is forgotten.
 	staleMeetingAge = 7 * 24 * time.Hour
 )
@@ -31,6 +31,10 @@ type usageCounter struct {
 	// the start event, that is also known to a process that has taken the meeting over.
 	starts map[string]time.Time
 	pruned time.Time
+
+	turnMu    sync.Mutex
+	turnStats func() turn.Stats // nil while TURN does not run
+	turnBytes uint64            // already counted
 }
 
 func (u *usageCounter) countMeetingEvent(e signaling.LifeEvent) {
@@ -79,11 +83,9 @@ func (u *usageCounter) Publish(_ []string, event wire.Event) {
 
 // countTURNTraffic returns a task that adds the growth of the TURN server's byte counters.
 func (u *usageCounter) countTURNTraffic(stats func() turn.Stats) func(context.Context) error {
-	read := func() uint64 {
-		s := stats()
-		return s.Up.Bytes + s.Down.Bytes + s.OffloadedUp.Bytes + s.OffloadedDown.Bytes
-	}
-	counted := read()
+	u.turnMu.Lock()
+	defer u.turnMu.Unlock()
+	u.turnStats, u.turnBytes = stats, sumRelayedBytes(stats())
 	return func(ctx context.Context) error {
 		tick := time.NewTicker(turnUsageInterval)
 		defer tick.Stop()
@@ -92,18 +94,35 @@ func (u *usageCounter) countTURNTraffic(stats func() turn.Stats) func(context.Co
 			case <-tick.C:
 			case <-ctx.Done():
 			}
-			if total := read(); total > counted {
-				u.Add(usage.TURNBytes, time.Now(), int64(total-counted))
-				counted = total
-			}
+			u.sampleTURN()
 		}
+		u.turnMu.Lock()
+		defer u.turnMu.Unlock()
+		u.turnStats = nil
 		return nil
 	}
+}
+
+func (u *usageCounter) sampleTURN() {
+	u.turnMu.Lock()
+	defer u.turnMu.Unlock()
+	if u.turnStats == nil {
+		return
+	}
+	if total := sumRelayedBytes(u.turnStats()); total > u.turnBytes {
+		u.Add(usage.TURNBytes, time.Now(), int64(total-u.turnBytes))
+		u.turnBytes = total
+	}
+}
+
+func sumRelayedBytes(s turn.Stats) uint64 {
+	return s.Up.Bytes + s.Down.Bytes + s.OffloadedUp.Bytes + s.OffloadedDown.Bytes
 }
 
 // newUsageReader returns the admin API's source of reports.
 func newUsageReader(u *usageCounter, database *store.Monitor) adminops.UsageReader {
 	return func(ctx context.Context, first, last time.Time) (report adminops.UsageReport, err error) {
+		u.sampleTURN()
 		err = database.Do(ctx, func(ctx context.Context) error {
 			days, period, err := u.ReadReport(ctx, first, last)
 			report = adminops.UsageReport{Total: toAdminUsage(period)}

@@ -181,6 +181,8 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 		}
 	})
 
+	t.Run("named token", func(t *testing.T) { checkNamedTokenAcrossNodes(t, n1, n3, m.Room) })
+
 	t.Run("resume", func(t *testing.T) {
 		joined := dialNode(t, lab, n1).join(m.requestToken(n3))
 		resume := &wire.Resume{Version: wire.Version, Session: joined.Session, ResumeToken: joined.ResumeToken}

@@ -41,7 +41,7 @@ func (r *Refusal) Error() string { return "adminaccess: " + r.Reason }
 func refuseBearer(actor, reason string) *Refusal {
 	return &Refusal{
 		Problem: problem.New(http.StatusUnauthorized, "missing or invalid admin token",
-			"send Authorization: Bearer with a named token that has not expired, or with the contents of the file admin-token in the node's data directory"),
+			"send Authorization: Bearer with a named token that has not expired, or with the contents of the file admin/token in the node's data directory"),
 		Header: http.Header{"Www-Authenticate": {`Bearer realm="sotto admin"`}}, Actor: actor, Reason: reason,
 	}
 }
@@ -154,7 +154,7 @@ func (g *Gate) refuseCaller(w http.ResponseWriter, r *http.Request, err error) {
 	if !ok {
 		g.Log.Warn("cannot verify a named admin token", "err", err)
 		problem.Coded(http.StatusServiceUnavailable, "unavailable", "named tokens cannot be verified while the database is unavailable",
-			"try again, or use the file admin-token in the node's data directory").Write(w)
+			"try again, or use the file admin/token in the node's data directory").Write(w)
 		return
 	}
 	if refusal.Reason != "" {

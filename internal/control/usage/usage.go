@@ -19,6 +19,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -132,7 +133,7 @@ func (r *Recorder) Add(counter Counter, at time.Time, amount int64) {
 // AddDuration adds the seconds before end to a counter, divided among their days.
 func (r *Recorder) AddDuration(counter Counter, end time.Time, length time.Duration) {
 	to := end.Unix()
-	for from := to - int64(min(length, maxSpan).Round(time.Second)/time.Second); from < to; {
+	for from := to - int64(math.Ceil(min(length, maxSpan).Seconds())); from < to; {
 		next := min(to, (from/secondsPerDay+1)*secondsPerDay)
 		r.Add(counter, time.Unix(from, 0), next-from)
 		from = next

@@ -1,0 +1,16 @@
+package csvexport
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestFormulasStayText(t *testing.T) {
+	var out strings.Builder
+	w := NewWriter(&out)
+	w.WriteRow("=1+1", "\t@SUM(A1)", "-2+3", "＝1", "+81312345678", `a,"b"`, -5, time.Time{})
+	if want := "'=1+1,'\t@SUM(A1),'-2+3,'＝1,+81312345678,\"a,\"\"b\"\"\",-5,\r\n"; w.Flush() != nil || out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
