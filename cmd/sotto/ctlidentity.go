@@ -28,6 +28,7 @@ type identityCommands struct {
 	Users struct {
 		List    usersList    `cmd:"" default:"withargs" help:"List accounts."`
 		Invite  usersInvite  `cmd:"" help:"Issue an invitation code for creating an account."`
+		Import  usersImport  `cmd:"" help:"Create and update accounts from a CSV file."`
 		Roles   usersRoles   `cmd:"" help:"Set a user's roles: member, moderator, admin, compliance, security, operator, support."`
 		Disable usersDisable `cmd:"" help:"Disable an account and sign out all its devices immediately."`
 		Enable  usersEnable  `cmd:"" help:"Enable a disabled account."`
@@ -37,6 +38,7 @@ type identityCommands struct {
 	Groups       groupCommands       `cmd:"" help:"Manage groups of accounts, which policies can name."`
 	Factors      factorCommands      `cmd:"" help:"Manage second factors: authenticator apps and passkeys."`
 	SSO          ssoCommands         `cmd:"" name:"sso" help:"Manage single sign-on through OIDC and SAML identity providers."`
+	Directories  directoryCommands   `cmd:"" help:"Manage the SCIM, LDAP and CSV directories that provision accounts."`
 	Bots         botCommands         `cmd:"" help:"Manage bots."`
 	Integrations integrationCommands `cmd:"" help:"Manage integrations, which act for users through the API gateway."`
 	Devices      struct {

@@ -147,6 +147,8 @@ func (s *Service) setUser(ctx context.Context, c *caller, account string, to wir
 			if err := s.record(tx, r); err != nil {
 				return err
 			}
+		}
+		if a.state != was.state || !slices.Equal(was.roles, a.roles) {
 			if err := s.notify(tx, a.id, ""); err != nil {
 				return err
 			}
@@ -202,6 +204,9 @@ func (s *Service) removeUser(ctx context.Context, c *caller, account string) err
 			return err
 		}
 		if err := requestWipes(tx, s, a, "", c.actor()); err != nil {
+			return err
+		}
+		if err := s.notify(tx, a.id, ""); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(spendKind, a.email, resetCode); err != nil { // the address may have another account one day

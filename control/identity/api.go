@@ -43,6 +43,7 @@ func (s *Service) routes() http.Handler {
 	groups{s}.register(api)
 	directoryConnections{s}.register(api)
 	userImports{s}.register(api)
+	tokenGroups{s}.register(api)
 	mux.Handle(scim.Prefix+"/", scimServer{service: s})
 	registerSingleSignOn(s, api, mux)
 	lists{s}.register(api)

@@ -9,8 +9,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-// notify tells those who verify tokens that a device was signed out; without a device, that the roles of an account have changed; without
-// either, that a policy or a key has.
+// notify announces to token verifiers that a device was signed out; without a device, that an
+// account's roles or state have changed; without either, that a policy or a key has changed.
 func (s *Service) notify(tx *store.Tx, account, device string) error {
 	number, err := next(tx, "notice")
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Service) revocations(ctx context.Context, after int64, wait time.Durati
 			})
 			for i := range out.Entries {
 				if e := &out.Entries[i]; err == nil && e.Device == "" && e.User != "" {
-					e.Role, err = roleNow(tx, e.User)
+					e.Role, e.Disabled, err = readStanding(tx, e.User)
 				}
 			}
 			return err
@@ -129,11 +129,12 @@ func (s *Service) revocations(ctx context.Context, after int64, wait time.Durati
 	}
 }
 
-// roleNow is what tokens of an account would say now; nothing if it is gone.
-func roleNow(tx *store.Tx, account string) (string, error) {
+// readStanding returns the role that an account's tokens would have now, and whether the account is
+// disabled or deleted.
+func readStanding(tx *store.Tx, account string) (role string, isDisabled bool, err error) {
 	a, err := accountOf(tx, account)
 	if errors.Is(err, store.ErrNone) {
-		return "", nil
+		return "", true, nil
 	}
-	return elsewhere(a.roles), err
+	return elsewhere(a.roles), a.state != active, err
 }

@@ -17,11 +17,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 )
 
-const (
-	maxGroups = 2000 // of an organisation, so that the list fits one response
-	// maxGroupsPerAccount keeps the cloud token, which lists them, within token.MaxLen.
-	maxGroupsPerAccount = 48
-)
+// maxGroups limits the groups of an organisation, so that the IDs of an account's groups fit one
+// response of the secure channel.
+const maxGroups = 10_000
 
 var (
 	listGroups = Domain.Query(`SELECT id, name, (SELECT count(*) FROM id_group_member WHERE group_id = id) FROM id_group WHERE organisation = ? ORDER BY name`)
@@ -161,11 +159,7 @@ func (g groups) setMember(ctx context.Context, in *groupMember, member bool) err
 			return c.entry("group.member.remove", organisation, in.Group+": "+in.User), err
 		}
 		current, err := store.All(tx, listGroupsOf, []any{in.User}, scanText)
-		switch {
-		case err != nil, slices.Contains(current, in.Group):
-		case len(current) >= maxGroupsPerAccount:
-			err = problem.New(http.StatusConflict, fmt.Sprintf("an account can be in %d groups", maxGroupsPerAccount), "")
-		default:
+		if err == nil && !slices.Contains(current, in.Group) {
 			_, err = tx.Exec(addGroupMember, in.Group, in.User)
 		}
 		return c.entry("group.member.add", organisation, in.Group+": "+in.User), err

@@ -353,6 +353,9 @@ func (s *Service) retireOne(tx *store.Tx, a accountRow) error {
 	if err := s.signOutAll(tx, a.id, ""); err != nil {
 		return err
 	}
+	if err := s.notify(tx, a.id, ""); err != nil {
+		return err
+	}
 	return s.record(tx, entry{Organisation: a.organisation, Event: "account.disable", Actor: "policy", Object: a.id})
 }
 

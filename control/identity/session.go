@@ -170,7 +170,7 @@ func (s *Service) session(tx *store.Tx, a accountRow, d deviceRow, p policy.Poli
 	if claims.Groups, err = readInheritedGroups(tx, a.id); err != nil {
 		return nil, err
 	}
-	forCloud, err := signForDevice(keys.now, claims, a, d)
+	forCloud, err := signCloudToken(keys.now, claims, a, d)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
+	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -59,6 +60,7 @@ type Follower struct {
 	keys     []ed25519.PublicKey // of the verifier; likewise
 	about    atomic.Pointer[About]
 	verifier atomic.Pointer[token.Verifier]
+	disabled run.Bell // rings when an account was disabled
 
 	mu    sync.Mutex
 	out   map[string]time.Time // devices that were signed out, and until when that has to be known
@@ -335,6 +337,8 @@ func (f *Follower) take(news News) {
 	for _, e := range news.Entries {
 		if e.Device != "" {
 			f.cfg.SignedOut(e.User, e.Device)
+		} else if e.Disabled {
+			f.disabled.Ring()
 		}
 	}
 }

@@ -94,6 +94,8 @@ type Entry struct {
 
 	// Role is that of User, whose roles have changed, where no Device is named: it counts in place of the one in his tokens.
 	Role string `json:"role,omitempty"`
+	// Disabled reports, where no Device is named, that the account of User is disabled or deleted.
+	Disabled bool `json:"disabled,omitempty"`
 }
 
 // Sign returns the document.

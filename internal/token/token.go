@@ -78,6 +78,8 @@ type Claims struct {
 	Proof   string // thumbprint of the ProofKey that its bearer must prove to hold; empty: none
 	Groups  string // IDs of the user's groups, separated by spaces; in cloud tokens only
 
+	GroupsOmitted bool // the groups do not fit a token, so Groups is empty; see issuer.GroupResolver
+
 	DisabledFeatures string // names of package feature, separated by spaces; in cloud tokens only
 	Scope            string // OAuth scopes, separated by spaces; in the tokens of applications only
 }
@@ -100,6 +102,7 @@ type payload struct {
 	Confirm  *confirm `json:"cnf,omitempty"`
 	Metadata string   `json:"met,omitempty"`
 	Groups   string   `json:"grp,omitempty"`
+	NoGroups bool     `json:"grpOmitted,omitempty"`
 	Disabled string   `json:"off,omitempty"`
 	Scope    string   `json:"scope,omitempty"`
 }
@@ -125,7 +128,7 @@ func (s *Signer) Sign(c Claims) (string, error) {
 	p := payload{
 		Audience: c.Audience, Room: c.Room, Role: c.Role, Name: c.Name, ID: c.ID, Expires: c.Expires.Unix(),
 		Subject: c.Subject, Domain: c.Domain, Service: c.Service, Device: c.Device, Metadata: c.Metadata, Groups: c.Groups,
-		Disabled: c.DisabledFeatures, Scope: c.Scope,
+		Disabled: c.DisabledFeatures, Scope: c.Scope, NoGroups: c.GroupsOmitted,
 	}
 	if c.Proof != "" {
 		p.Confirm = &confirm{c.Proof}
@@ -192,7 +195,7 @@ func (v *Verifier) Verify(token string, audience Audience, now time.Time) (Claim
 	c := Claims{
 		Audience: p.Audience, Room: p.Room, Role: p.Role, Name: p.Name, ID: p.ID, Expires: time.Unix(p.Expires, 0),
 		Subject: p.Subject, Domain: p.Domain, Service: p.Service, Device: p.Device, Metadata: p.Metadata, Groups: p.Groups,
-		DisabledFeatures: p.Disabled, Scope: p.Scope,
+		DisabledFeatures: p.Disabled, Scope: p.Scope, GroupsOmitted: p.NoGroups,
 	}
 	if p.Confirm != nil {
 		c.Proof = p.Confirm.Thumbprint

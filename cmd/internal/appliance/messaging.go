@@ -62,7 +62,10 @@ func openMessaging(a *appliance) (err error) {
 	operations := spaces.New(service)
 	m.server = api.New(api.Config{
 		Service: operations, Hub: m.hub, WritesPerSecond: a.cfg.Messaging.WritesPerSecond, Log: a.log, Federation: peers.hooks(),
-		Authenticator: groupRecorder{newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups},
+		Authenticator: groupRecorder{
+			newMessagingAuthenticator(a.cfg, a.meetings.identity.follower, a.meetings.identity.replays), m.policy.groups,
+			&issuer.GroupResolver{Follower: a.meetings.identity.follower},
+		},
 	})
 	m.content.hub.Register(m.server)
 	hooks.Register(m.server)

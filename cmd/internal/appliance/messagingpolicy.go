@@ -3,6 +3,7 @@ package appliance
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/messagingadmin"
@@ -49,16 +50,20 @@ func newMessagingPolicy(a *appliance, service *spaces.Config) *messagingPolicy {
 	return p
 }
 
-// groupRecorder records the groups of each authenticated account for the contact rules.
+// groupRecorder completes the groups of each authenticated account, and records them for the contact
+// rules.
 type groupRecorder struct {
 	api.Authenticator
-	groups *contacts.Groups
+	groups   *contacts.Groups
+	resolver *issuer.GroupResolver
 }
 
 // Authenticate implements api.Authenticator.
 func (g groupRecorder) Authenticate(r *http.Request) (token.Claims, error) {
 	claims, err := g.Authenticator.Authenticate(r)
-	if err == nil {
+	_, text, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	// If omitted groups cannot be resolved, the recorded ones stay, and file rules that name groups refuse.
+	if err == nil && g.resolver.Resolve(r.Context(), text, &claims) == nil {
 		// A database outage must not look like an expired session. The next request tries again.
 		_ = g.groups.Record(r.Context(), wire.AccountName(claims.Subject, claims.Domain), claims.Groups, claims.Expires)
 	}
