@@ -88,7 +88,7 @@ export class ConsoleLab {
       await options.prepare?.(page)
     }
     const { page } = await this.browser.person('', this.url, { scheme: 'light', kiosk: false, viewport: { width: 1360, height: 860 }, ...options, prepare })
-    page.setDefaultTimeout(60_000)
+    page.setDefaultTimeout(Number(process.env.SOTTO_UI_TIMEOUT_MS ?? 60_000))
     return new ConsolePage(page)
   }
 
