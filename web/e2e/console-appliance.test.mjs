@@ -10,7 +10,7 @@ import { link, until } from './lab.mjs'
 const options = { timeout: 240_000 }
 const scratch = mkdtempSync(join(tmpdir(), 'sotto-console-'))
 const backupDirectory = join(scratch, 'backups')
-const config = `[recording]\nenabled = true\n[backup]\nkeys = ["age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"]\nto = ["${backupDirectory}"]\n`
+const config = `[turn]\nenabled = true\nengine = "batch"\n[recording]\nenabled = true\n[backup]\nkeys = ["age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"]\nto = ["${backupDirectory}"]\n`
 const hostileName = '<b>Ben</b> & "co"'
 let lab
 let ui

@@ -44,7 +44,7 @@ test('a trunk can be added and edited, and keeps the properties that the form la
   await ui.fill({ name: 'carrier', networks: 'not-a-network', username: 'sotto', password: 'a long trunk password' })
   await ui.press('submit')
   await ui.see('dialog [role=alert]', /network/)
-  await ui.confirm({ networks: '198.18.0.0/24' })
+  await ui.confirm({ networks: '198.18.0.0/24', address: '198.18.0.1:5070' })
 
   const path = '/admin/v1/sip/trunks/carrier'
   await lab.admin('PUT', path, { ...await lab.admin('GET', path), codecs: ['PCMU'], dialPrefix: '9' })

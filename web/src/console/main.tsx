@@ -1,5 +1,6 @@
 // The entry point of the admin console.
 
+import './signin/capture';
 import '../style/tokens.css';
 import './console.css';
 import { render } from 'preact';

@@ -1,5 +1,7 @@
 // The console's session: an account, whose tokens stay in the account worker, or an admin token.
 
+import { watchIdle } from '../account/idle';
+import { takeWipeNotice } from '../account/sitedata';
 import { api } from './api/client';
 import { account, adminToken, setAdminToken, tokenRefusals } from './api/credentials';
 import { Signal } from './signal';
@@ -18,11 +20,13 @@ export interface Principal {
 }
 
 export interface SessionEnd {
-  readonly reason?: 'idle' | 'revoked';
+  readonly reason?: 'idle' | 'revoked' | 'wiped';
   /** The session could not be loaded. */
   readonly error?: unknown;
 }
 
+/** An account has its organization's idle timeout instead, which the account worker enforces. */
+const tokenIdleSeconds = 15 * 60;
 /** How long to wait for the identity service before offering the admin token instead. */
 const identityWaitMs = 5000;
 
@@ -30,7 +34,7 @@ const identityWaitMs = 5000;
 export const principal = new Signal<Principal | null | undefined>(undefined);
 export const accountState = new Signal(account.state);
 /** Why there is no session, unless the user signed out. */
-export const sessionEnd = new Signal<SessionEnd | null>(null);
+export const sessionEnd = new Signal<SessionEnd | null>(takeWipeNotice() ? { reason: 'wiped' } : null);
 /** Whether an admin token's idle timeout is near. */
 export const tokenIdleWarning = new Signal(false);
 
@@ -43,7 +47,7 @@ export function hasFeature(feature: string): boolean {
 }
 
 let latestChange = 0;
-const stopIdleWatch = (): void => undefined;
+let stopIdleWatch = (): void => undefined;
 
 function closeSession(end: SessionEnd | null): void {
   latestChange++;
@@ -60,6 +64,10 @@ async function openSession(): Promise<void> {
   if (change !== latestChange) return;
   const user = adminToken() ? null : account.state.user;
   stopIdleWatch();
+  if (!user) {
+    stopIdleWatch = watchIdle({ timeoutSeconds: tokenIdleSeconds, onIdle: () => closeSession({ reason: 'idle' }), onWarning: (shown) => tokenIdleWarning.set(shown) });
+  }
+  sessionEnd.set(null);
   principal.set({
     kind: user ? 'account' : 'token', name: user?.name ?? (session.kind === 'namedToken' ? session.name : ''), roles: user?.roles ?? session.roles ?? [],
     permissions: session.permissions ?? [], features: session.features,
@@ -85,11 +93,11 @@ export function startSession(): void {
     if (adminToken() && principal.get() !== null) return;
     setAdminToken('');
     if (state.user) resumeSession();
-    else closeSession(state.ended ? { reason: state.ended === 'idle' ? 'idle' : 'revoked' } : null);
+    else closeSession(state.ended ? { reason: state.ended } : sessionEnd.get());
   });
   tokenRefusals.subscribe(() => principal.get() !== null && closeSession({ reason: 'revoked' }));
   if (adminToken()) resumeSession();
-  setTimeout(() => principal.get() === undefined && principal.set(null), identityWaitMs);
+  setTimeout(() => principal.get() === undefined && !adminToken() && !account.state.user && principal.set(null), identityWaitMs);
 }
 
 export async function signInWithToken(token: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { defineText } from '../i18n';
 
 export const t = defineText({
-  title: ['Configuration', '構成'],
+  title: ['Configuration', 'システム設定'],
   description: ['The configuration file is the only source of these settings. Edit it on the host, then reload or restart Sotto.', 'これらの設定は設定ファイルでのみ変更できます。ホスト上でファイルを編集し、Sotto を再読み込みまたは再起動してください。'],
   current: ['Values in effect', '現在の設定値'],
   file: ['From {file} and the defaults. Secrets are masked.', '{file} と既定値を合わせたものです。シークレットは伏せ字で表示されます。'],

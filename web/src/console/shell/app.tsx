@@ -6,7 +6,7 @@ import { language } from '../i18n';
 import { AccessContext, sections } from '../page';
 import type { Page, PageProps } from '../page';
 import { pageLink, route } from '../router';
-import { principal, signOut, tokenIdleWarning } from '../session';
+import { accountState, principal, signOut, tokenIdleWarning } from '../session';
 import type { Principal } from '../session';
 import { useSignal } from '../signal';
 import { SignInPage } from '../signin/signin';
@@ -26,7 +26,8 @@ export function App(): VNode {
 }
 
 function IdleWarning(): VNode | null {
-  return useSignal(tokenIdleWarning) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
+  const warnings = [useSignal(tokenIdleWarning), useSignal(accountState).idleWarning];
+  return warnings.some(Boolean) ? <div class="idle-warning" role="alert">{t('idleWarning')}</div> : null;
 }
 
 function Navigation({ visible, current }: { visible: readonly Page[]; current: Page | undefined }): VNode {

@@ -9,7 +9,7 @@ export const t = defineText({
   'language.en': ['English', 'English'],
   'language.ja': ['日本語', '日本語'],
   theme: ['Theme', 'テーマ'],
-  'theme.system': ['System', '自動'],
+  'theme.system': ['Auto theme', '自動テーマ'],
   'theme.light': ['Light', 'ライト'],
   'theme.dark': ['Dark', 'ダーク'],
   signOut: ['Sign out', 'サインアウト'],

@@ -5,16 +5,18 @@ import { useEffect, useState } from 'preact/hooks';
 import type { AccountState } from '../../account/agent';
 import type { SignInProgress } from '../../account/pending';
 import { SignIn } from '../../account/signin';
+import { SingleSignOn, hasProviderResponse } from '../../account/sso';
 import { supportsPasskeys } from '../../account/webauthn';
 import { account, accountState, sessionEnd, signInWithToken } from '../session';
 import { Standalone } from '../shell/chrome';
 import { useSignal } from '../signal';
-import { Button, Details, ErrorNotice, Form, Loading, Notice, TextField, useForm, useQuery } from '../ui';
+import { Button, Details, ErrorNotice, Form, Loading, Notice, TextField, useAction, useForm, useQuery } from '../ui';
 import { FirstRun, findUnclaimedDomain } from './firstrun';
 import { RecoveryStep, SecondStep } from './secondstep';
 import { t } from './text';
 
 const signIn = new SignIn(account);
+const sso = new SingleSignOn(account);
 
 function ChangedService({ changed: { known, offered } }: { changed: NonNullable<AccountState['changed']> }): VNode {
   return (
@@ -45,30 +47,58 @@ function PasswordForm({ onProgress }: { onProgress: (progress: SignInProgress) =
   );
 }
 
+function SsoForm(): VNode {
+  const form = useForm({ email: '' });
+  const visitProvider = async (): Promise<void> => {
+    const email = form.values.email.trim();
+    if (!(await sso.findProvider(email))) throw new Error(t('noSso'));
+    await sso.signIn(email);
+  };
+  return (
+    <Form submitLabel={t('continue')} onSubmit={visitProvider}>
+      <TextField label={t('email')} help={t('ssoHelp')} type="email" autocomplete="username" required {...form.bind('email')} />
+    </Form>
+  );
+}
+
 export function SignInPage(): VNode {
-  const { service, changed } = useSignal(accountState);
+  const { service, changed, user } = useSignal(accountState);
   const end = useSignal(sessionEnd);
-  const [chosen, choose] = useState<'password' | 'token'>('password');
+  const [chosen, choose] = useState<'password' | 'sso' | 'token'>('password');
   const [progress, setProgress] = useState<SignInProgress>({});
+  const ssoReturn = useAction();
   const hasAccounts = service === 'there';
   const unclaimed = useQuery(async () => (hasAccounts && !changed ? findUnclaimedDomain() : ''), [hasAccounts, !changed]);
   useEffect(() => setProgress({}), [end]);
+  useEffect(() => {
+    // A signed-in user's response belongs to the page that tests the provider.
+    if (!user && hasProviderResponse()) void ssoReturn.run(async () => setProgress(await sso.resume() ?? {}));
+  }, []);
 
-  const method = hasAccounts ? chosen : 'token';
-  const switchTo = (target: typeof chosen, label: string): VNode => <Button variant="link" action={`use-${target}`} onClick={() => choose(target)}>{label}</Button>;
   if (progress.recoveryCodes) return <RecoveryStep signIn={signIn} codes={progress.recoveryCodes} />;
   if (progress.secondFactor) return <SecondStep signIn={signIn} step={progress.secondFactor} onProgress={setProgress} />;
-  if (unclaimed.data === undefined && !unclaimed.error) return <Loading />;
-  if (unclaimed.data && method === 'password') return <FirstRun domain={unclaimed.data}><div class="alternatives">{switchTo('token', t('useToken'))}</div></FirstRun>;
+  if (ssoReturn.busy || (unclaimed.data === undefined && !unclaimed.error)) return <Loading />;
+
+  const method = hasAccounts ? chosen : 'token';
+  const tokenLink = <Button variant="link" action="use-token" onClick={() => choose('token')}>{t('useToken')}</Button>;
+  if (unclaimed.data && method === 'password') return <FirstRun domain={unclaimed.data}><div class="alternatives">{tokenLink}</div></FirstRun>;
+
+  const renderForm = (): VNode => {
+    if (method === 'token') return <TokenForm />;
+    if (changed) return <ChangedService changed={changed} />;
+    return method === 'sso' ? <SsoForm /> : <PasswordForm onProgress={setProgress} />;
+  };
+  const offersOthers = method === 'password' && !changed;
   return (
     <Standalone title={t('signIn')} view={method}>
       {end?.reason && <Notice tone="warning">{t(`ended.${end.reason}`)}</Notice>}
-      <ErrorNotice error={end?.error} />
-      {method === 'token' ? <TokenForm /> : changed ? <ChangedService changed={changed} /> : <PasswordForm onProgress={setProgress} />}
+      <ErrorNotice error={end?.error ?? ssoReturn.error} />
+      {renderForm()}
       {hasAccounts && (
         <div class="alternatives">
-          {method === 'password' && !changed && supportsPasskeys() && <Button action="use-passkey" onClick={() => signIn.withPasskey()}>{t('usePasskey')}</Button>}
-          {method === 'token' ? switchTo('password', t('useAccount')) : switchTo('token', t('useToken'))}
+          {offersOthers && <Button action="use-sso" onClick={() => choose('sso')}>{t('useSso')}</Button>}
+          {offersOthers && supportsPasskeys() && <Button action="use-passkey" onClick={() => signIn.withPasskey()}>{t('usePasskey')}</Button>}
+          {method === 'password' ? tokenLink : <Button variant="link" action="use-password" onClick={() => choose('password')}>{t('back')}</Button>}
         </div>
       )}
     </Standalone>

@@ -11,10 +11,10 @@ export const t = defineText({
   ssoHelp: ['Your email domain selects the identity provider.', 'メールアドレスのドメインに応じて、ID プロバイダーへ移動します。'],
   noSso: ['No identity provider is configured for this email domain.', 'このメールドメインには ID プロバイダーが設定されていません。'],
   useToken: ['Use an admin token', '管理トークンを使う'],
-  useAccount: ['Sign in with an account', 'アカウントでサインイン'],
   token: ['Admin token', '管理トークン'],
   tokenHelp: ['A named token, or the contents of admin/token in the data directory. A token does not open accounts or keys.', '名前付きトークン、またはデータディレクトリにある admin/token の内容を入力します。トークンではアカウントや鍵は操作できません。'],
   'ended.idle': ['You were signed out after a period of inactivity.', '一定時間操作がなかったため、サインアウトしました。'],
+  'ended.wiped': ['An administrator has erased the data that this browser had stored.', '管理者により、このブラウザーに保存されていたデータが消去されました。'],
   'ended.revoked': ['Your session has expired or was revoked.', 'セッションの有効期限が切れたか、無効化されました。'],
 
   changedTitle: ['The identity service has changed', 'ID サービスが変更されています'],

@@ -1,6 +1,6 @@
 // Modal dialogs. `openDialog(<FormDialog …/>)` shows one; a dialog that opens another is replaced by it.
 
-import { Fragment, createContext } from 'preact';
+import { Fragment, cloneElement, createContext } from 'preact';
 import type { ComponentChildren, VNode } from 'preact';
 import { useContext, useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Signal, useSignal } from '../signal';
@@ -28,7 +28,8 @@ export function DialogHost(): VNode | null {
   const closeIfCurrent = (): void => {
     if (current.get() === dialog) closeDialog();
   };
-  return <CloseContext.Provider value={closeIfCurrent}><Fragment key={dialog.id}>{dialog.content}</Fragment></CloseContext.Provider>;
+  // A copy renders again with the host, as when the language changes.
+  return <CloseContext.Provider value={closeIfCurrent}><Fragment key={dialog.id}>{cloneElement(dialog.content)}</Fragment></CloseContext.Provider>;
 }
 
 interface DialogProps { readonly title: string; readonly wide?: boolean; readonly children?: ComponentChildren }

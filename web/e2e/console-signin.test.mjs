@@ -1,0 +1,152 @@
+// The console's first-run guide, its sign-in methods, roles and the idle timeout.
+import assert from 'node:assert/strict'
+import { createHmac } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { ConsoleLab, administrator } from './console.mjs'
+import { startOidcProvider } from './providers.mjs'
+
+const options = { timeout: 240_000 }
+let lab
+let ui
+let recoveryCodes
+
+before(async () => {
+  lab = await ConsoleLab.start({ config: '[identity]\ndomain = "example.org"\n[kms]\ndomain = "example.org"\n', claim: false })
+}, options)
+
+after(() => lab?.stop())
+
+/** RFC 6238, for the time step that is `offset` steps from now. */
+function totp(secret, offset = 0) {
+  const bits = [...secret].map((letter) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0')).join('')
+  const counter = Buffer.alloc(8)
+  counter.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + offset))
+  const mac = createHmac('sha1', Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)))).update(counter).digest()
+  return String((mac.readUInt32BE(mac[19] & 15) & 0x7fffffff) % 1e6).padStart(6, '0')
+}
+
+async function submit(page, values) {
+  await page.fill(values)
+  await page.press('submit')
+}
+
+async function signOut(page) {
+  await page.press('sign-out')
+  await page.see('h1', 'Sign in')
+}
+
+test('the first-run guide creates the administrator, adds a second factor and shows what doctor wants (AD1)', options, async () => {
+  const code = await lab.claimCode()
+  ui = await lab.open()
+  await ui.see('h1', 'Welcome to Sotto')
+  await ui.review('first-run')
+  await submit(ui, { ...administrator, code: `${code}x` })
+  await ui.see('[role=alert]', 'The code is wrong')
+  await submit(ui, { code })
+
+  await ui.see('.card', /second factor.*To do/)
+  const { findings } = await lab.admin('GET', '/admin/v1/doctor')
+  await ui.see('.notice', findings.find(({ status }) => status !== 'ok').check)
+  await ui.review('setup')
+  await ui.press('add-totp')
+  const secret = await (await ui.see('dialog .copy code')).innerText()
+  await ui.review('totp-dialog')
+  await ui.confirm({ code: totp(secret) })
+  recoveryCodes = (await ui.download('download-codes')).content.toString().trim().split('\n')
+  await ui.press('close')
+  await ui.see('.card', /second factor.*Done/)
+
+  await signOut(ui)
+  await ui.review('sign-in')
+  await ui.enterPassword({ ...administrator, password: 'not the password' })
+  await ui.see('[role=alert]', 'Sign-in failed')
+  await ui.enterPassword(administrator)
+  await ui.see('h1', 'Two-step verification')
+  await submit(ui, { code: totp(secret, 5) })
+  await ui.see('[role=alert]', 'The code is not correct')
+  await ui.review('second-step')
+  await submit(ui, { code: totp(secret, 1) })
+  await ui.see('.principal', administrator.name)
+})
+
+test('a recovery code and a passkey sign in', options, async () => {
+  const devtools = await ui.page.context().newCDPSession(ui.page)
+  await devtools.send('WebAuthn.enable')
+  await devtools.send('WebAuthn.addVirtualAuthenticator', { options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true } })
+  await signOut(ui)
+  await ui.enterPassword(administrator)
+  await ui.press('use-recovery')
+  await ui.see('label', 'Recovery code')
+  await submit(ui, { code: recoveryCodes[0] })
+  await ui.see('.workspace')
+  await ui.open('profile')
+  await ui.see('button', `${recoveryCodes.length - 1} left`)
+  await ui.press('add-passkey')
+  await ui.row('Passkey')
+  await ui.review('profile')
+
+  await signOut(ui)
+  await ui.press('use-passkey')
+  await ui.see('.principal', administrator.name)
+  await ui.page.reload()
+  await ui.row('Passkey')
+})
+
+test('an OIDC provider signs in, and the console returns to its page', options, async (t) => {
+  const { origin } = new URL(lab.url)
+  const provider = await startOidcProvider({ sam: { email: 'sam@example.org', name: 'Sam Okafor', groups: ['auditors'] } }, [`${origin}/sign-in/callback`])
+  t.after(() => provider.stop())
+  const { issuer, clientId, clientSecret, certificateFile } = provider
+  await lab.identity('POST', '/v1/providers', {
+    name: 'Example SSO', enabled: true, mailDomains: ['example.org'], origins: [origin], createAccounts: true, privateNetwork: true, trustSecondFactor: true,
+    caCertificates: readFileSync(certificateFile, 'utf8'), oidc: { issuer, clientId, clientSecret, scopes: ['groups'] }, mappings: [{ value: 'auditors', role: 'compliance' }],
+  })
+  const sam = await lab.open()
+  t.after(() => sam.page.close())
+  await sam.page.goto(`${lab.url}#/audit`)
+  await sam.press('use-sso')
+  await sam.see('.help', 'identity provider')
+  await submit(sam, { email: 'sam@elsewhere.example' })
+  await sam.see('[role=alert]', 'No identity provider')
+  await submit(sam, { email: 'sam@example.org' })
+  await provider.logIn(sam.page, 'sam')
+  await sam.see('main[data-page=audit] h1')
+  assert.equal(sam.page.url(), `${lab.url}#/audit`)
+
+  await sam.page.goto(`${lab.url}#/nodes`)
+  await sam.see('.empty', 'This page is not available')
+})
+
+test('an administrator whom the policy obliges enrolls during sign-in', options, async (t) => {
+  const user = await lab.addUser('Olga Brandt', ['admin'])
+  await lab.identity('PUT', '/v1/second-factor-policy?organisation=example.org', { required: 'administrators' })
+  const olga = await lab.open()
+  t.after(() => olga.page.close())
+  await olga.enterPassword(user)
+  await olga.see('form', 'requires a second factor')
+  await olga.press('submit')
+  await submit(olga, { code: totp(await (await olga.see('.copy code')).innerText()) })
+  await olga.see('h1', 'Save your recovery codes')
+  await olga.review('recovery-codes')
+  await olga.press('submit')
+  await olga.see('.principal', user.name)
+})
+
+test('an admin token works on a phone, and is forgotten when idle', options, async () => {
+  const phone = await lab.open({ viewport: { width: 390, height: 800 }, prepare: (page) => page.clock.install() })
+  await phone.enterToken('sat_wrong')
+  await phone.see('[role=alert]', 'Authentication failed')
+  await phone.enterToken(lab.server.token)
+  await phone.press(await phone.see('.topbar .menu'))
+  assert.equal(await phone.page.locator('.sidebar a[href="#/users"]').count(), 0)
+  await phone.press(phone.page.locator('.sidebar a[href="#/audit"]'))
+  await phone.row('Refused')
+  await phone.review('phone')
+
+  await phone.page.clock.fastForward('14:10')
+  await phone.see('.idle-warning')
+  await phone.page.clock.fastForward('01:00')
+  await phone.see('.notice', 'period of inactivity')
+  assert.equal(await phone.page.evaluate(() => sessionStorage.getItem('sotto.console.token')), null)
+})
