@@ -3,6 +3,10 @@ import { defineText } from '../i18n';
 /** Words that the pages for accounts, keys and messaging share. */
 export const shared = defineText({
   actor: ['Actor', '実行者'],
+  advanced: ['Advanced settings', '詳細設定'],
+  caCertificates: ['CA certificates (PEM)', 'CA 証明書（PEM）'],
+  caCertificatesHelp: ['Leave empty to trust the system’s CAs.', '空欄の場合はシステムの CA を信頼します。'],
+  default: ['Default', '既定値'],
   created: ['Created', '作成日時'],
   details: ['Details', '詳細'],
   device: ['Device', 'デバイス'],

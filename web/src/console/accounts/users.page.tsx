@@ -7,6 +7,7 @@ import { NameCell, RoleBadges, StateBadge, ViewTabs, accountManagers } from './p
 import { roles } from './roles';
 import { shared } from './shared.text';
 import { UserDetails } from './user';
+import { UserImport } from './userimport';
 import { t } from './users.text';
 
 function UserList(): VNode {
@@ -37,8 +38,8 @@ function Users({ parameters: [view = ''] }: PageProps): VNode {
   return (
     <>
       <PageHeader title={t('title')} description={t('description')}>{isAdministrator() && <InviteButton />}</PageHeader>
-      {isAdministrator() && <ViewTabs page="users" label={t('title')} view={view} views={[['', t('accounts')], ['invitations', t('invitations')]]} />}
-      {view === 'invitations' ? <Invitations /> : <UserList />}
+      {isAdministrator() && <ViewTabs page="users" label={t('title')} view={view} views={[['', t('accounts')], ['invitations', t('invitations')], ['import', t('import')]]} />}
+      {view === 'invitations' ? <Invitations /> : view === 'import' ? <UserImport /> : <UserList />}
     </>
   );
 }

@@ -1,9 +1,9 @@
-// How an account signs in: its second factors.
+// How an account signs in: its second factors and its links to identity providers.
 
 import type { VNode } from 'preact';
 import type { Identity } from '../api/schema';
 import { account } from '../session';
-import { Button, Card, DataTable, Loaded, api, common, confirmAction, formatDateTime, useQuery } from '../ui';
+import { Button, Card, DataTable, FormDialog, Loaded, SelectField, TextField, api, common, confirmAction, formatDateTime, openDialog, useForm, useQuery } from '../ui';
 import { isAdministrator } from './names';
 import { NameCell } from './parts';
 import { t } from './users.text';
@@ -29,6 +29,40 @@ function Factors({ user: { id, name } }: { user: Identity['User'] }): VNode {
   );
 }
 
+function LinkDialog({ user, providers }: { user: Identity['User']; providers: readonly Identity['ProviderSummary'][] }): VNode {
+  const form = useForm({ provider: providers[0]?.id ?? '', subject: '' });
+  const { provider, subject } = form.values;
+  return (
+    <FormDialog title={t('link')} submitLabel={t('link')} onSubmit={() => api.put('/v1/users/{user}/links/{provider}', { path: { user: user.id, provider }, body: { subject } })}>
+      <SelectField label={t('provider')} options={providers.map(({ id, name }) => [id, name])} {...form.bind('provider')} />
+      <TextField label={t('subject')} help={t('subjectHelp')} required {...form.bind('subject')} />
+    </FormDialog>
+  );
+}
+
+function Links({ user }: { user: Identity['User'] }): VNode | null {
+  const query = useQuery(async () => ({ ...await api.get('/v1/providers'), ...await api.get('/v1/users/{user}/links', { path: { user: user.id } }) }), [user.id]);
+  const providers = query.data?.providers ?? [];
+  if (!query.error && providers.length === 0 && !query.data?.links.length) return null;
+  const unlink = (provider: string): void => confirmAction({
+    title: t('unlinkTitle', { name: user.name }), message: t('unlinkMessage'), label: t('unlink'),
+    run: () => api.delete('/v1/users/{user}/links/{provider}', { path: { user: user.id, provider } }),
+  });
+  return (
+    <Card title={t('links')}
+      actions={isAdministrator() && providers.length > 0 && <Button small action="link" onClick={() => openDialog(<LinkDialog user={user} providers={providers} />)}>{t('link')}</Button>}>
+      <Loaded query={query}>{({ links }) => (
+        <DataTable label={t('links')} rows={links} rowKey={(row) => row.issuer} empty={t('noLinks')}
+          columns={[
+            { header: t('provider'), cell: (row) => providers.find(({ id }) => id === row.provider)?.name ?? row.issuer },
+            { header: t('subject'), cell: (row) => <code class="identifier">{row.subject}</code> },
+          ]}
+          actions={(row) => isAdministrator() && row.provider && <Button small variant="danger" action="unlink" onClick={() => unlink(row.provider)}>{t('unlink')}</Button>} />
+      )}</Loaded>
+    </Card>
+  );
+}
+
 export function SignInMethods({ user }: { user: Identity['User'] }): VNode {
-  return <div class="columns"><Factors user={user} /></div>;
+  return <div class="columns"><Factors user={user} /><Links user={user} /></div>;
 }

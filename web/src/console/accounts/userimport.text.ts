@@ -1,0 +1,27 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  title: ['Import from CSV', 'CSV からインポート'],
+  description: ['Creates and updates accounts. You see the changes before they are applied.', 'アカウントを作成、更新します。適用する前に変更内容を確認できます。'],
+  template: ['Download template', 'テンプレートをダウンロード'],
+  file: ['CSV file', 'CSV ファイル'],
+  fileHelp: ['The first row names the columns: email, and optionally name, roles, groups, state, externalId and userName.', '1 行目は列名です。「メールアドレス」は必須で、「氏名」「ロール」「グループ」「状態」「外部ID」「ユーザー名」は任意です。'],
+  encoding: ['Character encoding', '文字コード'],
+  detect: ['Detect automatically', '自動判別'],
+  directory: ['Directory for single sign-on', 'シングルサインオン用のディレクトリ'],
+  passwordCodes: ['Issue a password code for each new account', '新しいアカウントにパスワード設定用のコードを発行する'],
+  passwordCodesHelp: ['Not needed for users who sign in through an identity provider.', 'ID プロバイダーでサインインするユーザーには不要です。'],
+  check: ['Check file', 'ファイルを確認'],
+  badSize: ['The file is empty or larger than {size}.', 'ファイルが空であるか、{size} を超えています。'],
+  fileChanged: ['The file has changed or cannot be read. Select it again.', 'ファイルが変更されたか、読み込めません。もう一度選択してください。'],
+  dryRun: ['Dry run', 'ドライラン'],
+  result: ['Result', '結果'],
+  readAs: ['Read as {encoding}', '{encoding} として読み込みました'],
+  valid: ['The file is valid. Nothing has been changed yet.', 'ファイルに問題はありません。変更はまだ適用されていません。'],
+  invalid: ['Nothing was changed. Correct these lines, and check the file again.', '何も変更されていません。該当する行を修正して、もう一度確認してください。'],
+  applied: ['The users were imported.', 'ユーザーをインポートしました。'],
+  ignored: ['Ignored columns: {columns}', '無視された列: {columns}'],
+  apply: ['Import users', 'インポートを実行'],
+  saveCodes: ['Download password codes', 'コードをダウンロード'],
+  codesHelp: ['Download the codes before you leave this page. Each user enters a code on the password reset page.', 'このページを離れる前にコードをダウンロードしてください。各ユーザーは、パスワードのリセット画面でコードを入力します。'],
+});

@@ -1,0 +1,99 @@
+// Imports users from a CSV file: a dry run first, then the same upload is applied.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Identity } from '../api/schema';
+import { ProvisioningReport } from '../authentication/report';
+import { formatCell } from '../messaging/discoveryexport';
+import { Button, Card, Checkbox, FileField, Form, Notice, SelectField, api, formatBytes, saveFile, useForm, useQuery } from '../ui';
+import { shared } from './shared.text';
+import { t } from './userimport.text';
+
+type Request = Identity['UserImportRequest'];
+type Encoding = NonNullable<Request['encoding']>;
+
+interface Upload { readonly id: string; readonly request: Request; readonly report: Identity['UserImportReport'] }
+
+const encodings: readonly (readonly [Encoding, string])[] = [
+  ['utf-8', 'UTF-8'], ['shift_jis', 'Shift_JIS'], ['euc-jp', 'EUC-JP'], ['utf-16le', 'UTF-16LE'], ['utf-16be', 'UTF-16BE'], ['windows-1252', 'Windows-1252'],
+];
+
+/** The byte order mark makes Excel read the file as UTF-8. */
+function saveCsv(name: string, rows: readonly (readonly string[])[]): void {
+  saveFile(name, new Blob(['\uFEFF', ...rows.map((row) => `${row.map(formatCell).join(',')}\r\n`)], { type: 'text/csv' }));
+}
+
+/** Sends the bytes unconverted, because the service detects the encoding. */
+async function uploadFile(file: File): Promise<{ id: string; chunks: number }> {
+  const { id, chunkBytes, maxChunks } = await api.post('/v1/user-imports');
+  const chunks = Math.ceil(file.size / chunkBytes);
+  if (chunks < 1 || chunks > maxChunks) throw new Error(t('badSize', { size: formatBytes(chunkBytes * maxChunks) }));
+  for (let number = 0; number < chunks; number++) {
+    const chunk: ArrayBuffer = await file.slice(number * chunkBytes, (number + 1) * chunkBytes).arrayBuffer().catch(() => Promise.reject(new Error(t('fileChanged'))));
+    const data = btoa(Array.from(new Uint8Array(chunk), (byte) => String.fromCharCode(byte)).join(''));
+    await api.put('/v1/user-imports/{import}/chunks/{number}', { path: { import: id, number }, body: { data } });
+  }
+  return { id, chunks };
+}
+
+async function saveCodes(id: string): Promise<void> {
+  const rows = [['email', 'code', 'expires']];
+  for (let after = '', more = true; more;) {
+    const { codes } = await api.get('/v1/user-imports/{import}/codes', { path: { import: id }, query: { after } });
+    rows.push(...codes.map(({ email, code, expires }) => [email, code, expires]));
+    [after, more] = [codes.at(-1)?.email ?? '', codes.length > 0];
+  }
+  saveCsv('password-codes.csv', rows);
+}
+
+function Result({ upload: { id, request, report }, onApply }: { upload: Upload; onApply: () => Promise<void> }): VNode {
+  const state = report.applied ? 'applied' : report.problemCount > 0 ? 'invalid' : 'valid';
+  const encoding = encodings.find(([name]) => name === report.encoding)?.[1];
+  return (
+    <Card title={t(report.applied ? 'result' : 'dryRun')} description={encoding && t('readAs', { encoding })}
+      actions={report.applied
+        ? request.passwordCodes && report.created > 0 && <Button variant="primary" action="codes" onClick={() => saveCodes(id)}>{t('saveCodes')}</Button>
+        : state === 'valid' && <Button variant="primary" action="apply" onClick={onApply}>{t('apply')}</Button>}>
+      <Notice tone={state === 'invalid' ? 'danger' : state === 'applied' ? 'good' : 'neutral'} title={t(state)}>
+        {report.applied && request.passwordCodes && report.created > 0 && <p>{t('codesHelp')}</p>}
+        {Boolean(report.ignoredColumns?.length) && <p>{t('ignored', { columns: report.ignoredColumns?.join(', ') ?? '' })}</p>}
+      </Notice>
+      <ProvisioningReport report={report} />
+    </Card>
+  );
+}
+
+export function UserImport(): VNode {
+  const form = useForm({ file: null as File | null, encoding: '' as Encoding | '', directory: '', passwordCodes: true });
+  const directories = useQuery(() => api.get('/v1/directories')).data?.directories.filter(({ type }) => type === 'csv') ?? [];
+  // A result belongs to the values that were checked, and disappears when they change.
+  const [checked, setChecked] = useState<{ values: object; upload: Upload }>();
+  const run = async (id: string, request: Request, dryRun: boolean): Promise<void> => {
+    const report = await api.post('/v1/user-imports/{import}/run', { path: { import: id }, body: { ...request, dryRun } });
+    setChecked({ values: form.values, upload: { id, request, report } });
+  };
+  const check = async (): Promise<void> => {
+    const { file, encoding, ...options } = form.values;
+    setChecked(undefined);
+    const { id, chunks } = await uploadFile(file!);
+    await run(id, { ...options, chunks, encoding: encoding || undefined }, true);
+  };
+  const saveTemplate = (): void => saveCsv('users.csv', [['email', 'name', 'roles', 'groups'], ['user@example.org', 'Example User', 'member', 'Sales']]);
+  return (
+    <>
+      <Card title={t('title')} description={t('description')} actions={<Button action="template" onClick={saveTemplate}>{t('template')}</Button>}>
+        <Form onSubmit={check} submitLabel={t('check')}>
+          <FileField label={t('file')} help={t('fileHelp')} accept=".csv,.tsv,.txt" required {...form.bind('file')} />
+          <div class="fields">
+            <SelectField label={t('encoding')} options={[['', t('detect')], ...encodings]} {...form.bind('encoding')} />
+            {directories.length > 0 && (
+              <SelectField label={t('directory')} options={[['', shared('none')], ...directories.map(({ id, name }) => [id, name] as const)]} {...form.bind('directory')} />
+            )}
+          </div>
+          <Checkbox label={t('passwordCodes')} help={t('passwordCodesHelp')} {...form.bind('passwordCodes')} />
+        </Form>
+      </Card>
+      <div role="status">{checked?.values === form.values && <Result upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />}</div>
+    </>
+  );
+}

@@ -1,0 +1,85 @@
+// The settings of a SCIM, LDAP or CSV directory.
+
+import type { VNode } from 'preact';
+import { announceSaved } from '../accounts/parts';
+import { shared } from '../accounts/shared.text';
+import type { Identity } from '../api/schema';
+import { Checkbox, Form, Notice, NumberField, SelectField, TextArea, TextField, api, common, useForm, useQuery } from '../ui';
+import type { FormState } from '../ui';
+import { t } from './directories.text';
+
+type Settings = Identity['DirectorySettings'];
+type Ldap = Required<Identity['LDAPSettings']>;
+
+const ldapDefaults: Ldap = {
+  url: '', plaintext: false, caCertificates: '', bindDn: '', bindPassword: '', baseDn: '', userFilter: '', groupBaseDn: '', groupFilter: '', skipGroups: false,
+  idAttribute: '', userNameAttribute: '', emailAttribute: '', nameAttribute: '', intervalSeconds: 60, maxRemovalPercent: 10,
+};
+
+function LdapFields({ form, isNew }: { form: FormState<Ldap>; isNew: boolean }): VNode {
+  return (
+    <>
+      <div class="fields">
+        <TextField label={t('url')} help={t('urlHelp')} required placeholder="ldaps://ldap.example.org" {...form.bind('url')} />
+        <TextField label={t('baseDn')} required placeholder="dc=example,dc=org" {...form.bind('baseDn')} />
+      </div>
+      <div class="fields">
+        <TextField label={t('bindDn')} help={t('bindDnHelp')} {...form.bind('bindDn')} />
+        <TextField label={t('bindPassword')} help={isNew ? undefined : t('keepPassword')} type="password" autocomplete="new-password" {...form.bind('bindPassword')} />
+      </div>
+    </>
+  );
+}
+
+function AdvancedLdapFields({ form }: { form: FormState<Ldap> }): VNode {
+  const renderOptional = (name: 'userFilter' | 'groupFilter' | 'groupBaseDn' | `${'id' | 'userName' | 'email' | 'name'}Attribute`): VNode =>
+    <TextField key={name} label={t(name)} placeholder={shared('default')} {...form.bind(name)} />;
+  return (
+    <details class="form-section">
+      <summary>{shared('advanced')}</summary>
+      <div class="stack">
+        <p class="help">{t('defaultsHelp')}</p>
+        {renderOptional('userFilter')}
+        <Checkbox label={t('skipGroups')} {...form.bind('skipGroups')} />
+        {!form.values.skipGroups && <div class="fields">{renderOptional('groupBaseDn')}{renderOptional('groupFilter')}</div>}
+        <div class="fields">{renderOptional('idAttribute')}{renderOptional('userNameAttribute')}</div>
+        <div class="fields">{renderOptional('emailAttribute')}{renderOptional('nameAttribute')}</div>
+        <div class="fields">
+          <NumberField label={t('interval')} min={5} max={86_400} {...form.bind('intervalSeconds')} />
+          <NumberField label={t('maxRemovals')} help={t('maxRemovalsHelp')} min={1} max={100} {...form.bind('maxRemovalPercent')} />
+        </div>
+        <TextArea label={shared('caCertificates')} help={shared('caCertificatesHelp')} rows={3} monospace {...form.bind('caCertificates')} />
+        <Checkbox label={t('plaintext')} {...form.bind('plaintext')} />
+        {form.values.plaintext && <Notice tone="warning">{t('plaintextWarning')}</Notice>}
+      </div>
+    </details>
+  );
+}
+
+/** Without `id`, it creates the directory. */
+export function DirectoryForm({ id, settings, onCreated }: { id?: string; settings: Settings; onCreated?: (directory: Identity['DirectoryConnection']) => void }): VNode {
+  const { name, type, paused = false, ssoProvider = '', linkBy = 'externalId', adoptExisting = false, viaAppliance = false } = settings;
+  const form = useForm({ name, paused, ssoProvider, linkBy, adoptExisting, viaAppliance });
+  const ldap = useForm<Ldap>({ ...ldapDefaults, ...settings.ldap });
+  const providers = useQuery(() => api.get('/v1/providers')).data?.providers ?? [];
+  const submit = async (): Promise<void> => {
+    const body = { ...form.values, type, ...(type === 'ldap' ? { ldap: ldap.values } : {}) };
+    if (id) await announceSaved(api.put('/v1/directories/{directory}', { path: { directory: id }, body }));
+    else onCreated?.(await api.post('/v1/directories', { body }));
+    ldap.set({ bindPassword: '' });
+  };
+  return (
+    <Form write onSubmit={submit} submitLabel={id ? common('save') : common('add')}>
+      <TextField label={common('name')} required maxLength={64} {...form.bind('name')} />
+      {type === 'ldap' && <LdapFields form={ldap} isNew={!id} />}
+      <div class="fields">
+        <SelectField label={t('ssoProvider')} help={t('ssoProviderHelp')} options={[['', shared('none')], ...providers.map((p) => [p.id, p.name] as const)]} {...form.bind('ssoProvider')} />
+        <SelectField label={t('linkBy')} help={t('linkByHelp')} disabled={Boolean(id) && viaAppliance} options={[['externalId', t('linkBy.externalId')], ['userName', t('linkBy.userName')]]} {...form.bind('linkBy')} />
+      </div>
+      {type === 'scim' && <Checkbox label={t('viaAppliance')} help={t('viaApplianceHelp')} disabled={Boolean(id)} {...form.bind('viaAppliance')} />}
+      <Checkbox label={t('adoptExisting')} help={t('adoptExistingHelp')} {...form.bind('adoptExisting')} />
+      {type !== 'csv' && <Checkbox label={t(`pause.${type}`)} help={type === 'ldap' ? t('pauseHelp') : undefined} {...form.bind('paused')} />}
+      {type === 'ldap' && <AdvancedLdapFields form={ldap} />}
+    </Form>
+  );
+}

@@ -1,0 +1,26 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  passed: ['The test passed.', 'テストに成功しました。'],
+  failed: ['The test found a problem.', 'テストで問題が見つかりました。'],
+  'status.good': ['OK', '正常'],
+  'status.warning': ['Warning', '警告'],
+  'status.danger': ['Failed', '失敗'],
+  'check.discovery': ['Discovery document', 'ディスカバリードキュメント'],
+  'check.keys': ['Signing keys', '署名鍵'],
+  'check.client': ['Client credentials', 'クライアントの認証情報'],
+  'check.authorization': ['Authorization request', '認可リクエスト'],
+  'check.metadata': ['Metadata', 'メタデータ'],
+  'check.certificate': ['Certificate', '証明書'],
+  'check.clock': ['Clock', '時刻'],
+  'check.mappings': ['Group mappings', 'グループのマッピング'],
+  'check.administrator': ['Local administrator', 'ローカル管理者'],
+  'check.response': ['Response of the provider', 'プロバイダーの応答'],
+  'check.account': ['Account', 'アカウント'],
+  'check.connect': ['Connection', '接続'],
+  'check.tls': ['TLS', 'TLS'],
+  'check.bind': ['Bind', 'バインド'],
+  'check.server': ['Server type', 'サーバーの種類'],
+  'check.users': ['Users', 'ユーザー'],
+  'check.groups': ['Groups', 'グループ'],
+});

@@ -1,0 +1,27 @@
+import { defineText } from '../i18n';
+
+export const t = defineText({
+  users: ['Users read', '読み込んだユーザー'],
+  created: ['New accounts', '新規アカウント'],
+  updated: ['Updated', '更新'],
+  disabled: ['Disabled', '無効化'],
+  enabled: ['Enabled', '有効化'],
+  groupsCreated: ['New groups', '新規グループ'],
+  groupsUpdated: ['Updated groups', 'グループの更新'],
+  membershipsAdded: ['Added to groups', 'グループへの追加'],
+  membershipsRemoved: ['Removed from groups', 'グループからの除外'],
+  problems: ['Problems', '問題'],
+  problem: ['Problem', '問題'],
+  line: ['Line', '行'],
+  entry: ['User or group', 'ユーザーまたはグループ'],
+  changes: ['Changes', '変更'],
+  change: ['Change', '変更内容'],
+  truncated: ['Only the first 50 problems and 100 changes are listed.', '問題は先頭の 50 件、変更は先頭の 100 件のみ表示しています。'],
+  'action.create': ['Create', '作成'],
+  'action.adopt': ['Take over', '引き継ぎ'],
+  'action.update': ['Update', '更新'],
+  'action.disable': ['Disable', '無効化'],
+  'action.enable': ['Enable', '有効化'],
+  'action.createGroup': ['Create group', 'グループの作成'],
+  'action.updateGroup': ['Update group', 'グループの更新'],
+});
