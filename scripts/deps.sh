@@ -54,7 +54,7 @@ fi
 if [ "${1:-}" = identity ]; then
   apt_packages+=(slapd ldap-utils)                                # LDAP directory
   apt_packages+=(simplesamlphp php-cli php-xml php-mbstring)      # SAML identity provider
-  apt_packages+=(oathtool)                                        # TOTP codes
+  apt_packages+=(oathtool zbar-tools)                             # TOTP codes and their QR codes
 fi
 
 if [ "${1:-}" = messaging ]; then
