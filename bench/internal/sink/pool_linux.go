@@ -19,6 +19,7 @@ const (
 	sinkBatch     = 64
 	sinkDatagram  = 1600
 	sinkQueue     = 512 // datagrams on their way to pion
+	maxYielding   = 128 // with more sockets, yielding after each would starve the last ones
 	timestampSize = 64  // of a control message with a time stamp
 )
 
@@ -106,22 +107,28 @@ func (s *Pool) run() {
 		s.mu.Lock()
 		all = append(all[:0], s.all...)
 		s.mu.Unlock()
-		if s.quiet.Load() || len(all) == 0 {
+		quiet, timeout := s.quiet.Load(), int(quietEvery/time.Millisecond)
+		if quiet || len(all) == 0 {
 			time.Sleep(quietEvery)
-		} else {
-			polled = polled[:0]
-			for _, k := range all {
-				k.mu.Lock()
-				polled = append(polled, unix.PollFd{Fd: int32(k.fd), Events: unix.POLLIN}) // a negative one is passed over
-				k.mu.Unlock()
-			}
-			if _, err := unix.Poll(polled, int(quietEvery/time.Millisecond)); err != nil && !errors.Is(err, unix.EINTR) {
-				time.Sleep(quietEvery)
-			}
+			timeout = 0
 		}
+		polled = polled[:0]
 		for _, k := range all {
+			k.mu.Lock()
+			polled = append(polled, unix.PollFd{Fd: int32(k.fd), Events: unix.POLLIN}) // a negative one is passed over
+			k.mu.Unlock()
+		}
+		if _, err := unix.Poll(polled, timeout); err != nil && !errors.Is(err, unix.EINTR) {
+			time.Sleep(quietEvery)
+		}
+		for i, k := range all {
+			if polled[i].Revents == 0 {
+				continue
+			}
 			s.empty(k)
-			_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) // a server that waits for this core need not wait for all of them
+			if quiet && len(all) <= maxYielding {
+				_, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) // a server that waits for this core need not wait for all of them
+			}
 		}
 	}
 }
