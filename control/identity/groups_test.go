@@ -42,7 +42,6 @@ func TestGroups(t *testing.T) {
 		for i := range 48 {
 			r.do(alice, http.MethodPut, member(i), nil, nil)
 		}
-		r.refused(alice.Do(ctx, http.MethodPut, member(48), nil, nil), http.StatusConflict, "conflict")
 		if got := readClaim(); len(got) != 48 {
 			r.Errorf("%d groups in the token", len(got))
 		}

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/atomicfile"
-	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -60,7 +59,7 @@ type Follower struct {
 	keys     []ed25519.PublicKey // of the verifier; likewise
 	about    atomic.Pointer[About]
 	verifier atomic.Pointer[token.Verifier]
-	disabled run.Bell // rings when an account was disabled
+	disabled chan struct{} // signals that an account was disabled
 
 	mu    sync.Mutex
 	out   map[string]time.Time // devices that were signed out, and until when that has to be known
@@ -88,7 +87,7 @@ func Follow(cfg Config) *Follower {
 		cfg.Withdrawn = func() {}
 	}
 	cfg.URL = strings.TrimRight(cfg.URL, "/")
-	f := &Follower{cfg: cfg, keys: cfg.Keys, out: map[string]time.Time{}, roles: map[string]Entry{}}
+	f := &Follower{cfg: cfg, keys: cfg.Keys, disabled: make(chan struct{}, 1), out: map[string]time.Time{}, roles: map[string]Entry{}}
 	f.verifier.Store(token.NewVerifier(cfg.Keys...))
 	f.recall()
 	return f
@@ -338,7 +337,10 @@ func (f *Follower) take(news News) {
 		if e.Device != "" {
 			f.cfg.SignedOut(e.User, e.Device)
 		} else if e.Disabled {
-			f.disabled.Ring()
+			select {
+			case f.disabled <- struct{}{}:
+			default:
+			}
 		}
 	}
 }

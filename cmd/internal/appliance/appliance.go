@@ -222,6 +222,9 @@ func (a *appliance) start(ctx context.Context) error {
 	if a.meetings.identity != nil {
 		a.meetings.identity.child = findChild(a.children, "identity")
 		a.group.Go("identity", a.meetings.identity.follower.Run)
+		a.group.Go("leavers", func(ctx context.Context) error {
+			return a.meetings.identity.accounts.RemoveLeavers(ctx, a.meetings.service)
+		})
 	}
 	if child := findChild(a.children, "kms"); child != nil && !datadir.IsSeparated(a.dir) && (runsIdentity(a.cfg.Identity) || a.cfg.Recording.Connector || a.messaging != nil) {
 		a.group.Go("kms certificate", publishCertificate(datadir.KMS(a.dir), datadir.KMSCertificate(a.dir), child, a.log))

@@ -41,6 +41,7 @@ type identityLink struct {
 	follower *issuer.Follower
 	accounts *auth.Accounts
 	admin    http.Handler // nil: the service is remote and not administered through the appliance
+	scim     http.Handler
 	sealed   *client.Sealed
 	child    *run.Child // nil: the service is not a child of the appliance
 
@@ -77,13 +78,14 @@ func newIdentityLink(cfg config.Config, dir string, tokens *signaling.Tokens, lo
 		l.relay.Beside(idCfg.Domain, l.dial)
 		transport := unixsock.Transport(filepath.Join(socketDir, datadir.IdentitySocket))
 		follow.Client, l.admin = &http.Client{Transport: transport}, proxyTo("identity", transport)
+		l.scim = newSCIMProxy(transport)
 	} else {
 		roots, err := certfile.LoadPool(idCfg.RootsFile)
 		if err != nil {
 			return nil, fmt.Errorf("identity.roots_file: %w", err)
 		}
 		l.sealed = &client.Sealed{Domain: idCfg.Domain, Roots: roots, Dial: func(ctx context.Context) (link.Conn, error) { return l.relay.Reach(ctx, idCfg.Domain) }}
-		follow.Client = &http.Client{Transport: l.sealed}
+		follow.Client, l.scim = &http.Client{Transport: l.sealed}, newSCIMProxy(nil)
 	}
 	follow.SignedOut = func(_, device string) {
 		for _, hook := range l.signOutHooks {

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/recorder/live"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/tlscert"
+	"github.com/sotto-edge/sotto/internal/control/identity/scim"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -212,6 +213,7 @@ func openMeetings(ctx context.Context, opts Options, cert *tlscert.Source, port 
 	if m.identity != nil {
 		frontend = m.identity.accounts.Middleware(frontend)
 		m.identity.mount(mux)
+		mux.Handle(scim.Prefix+"/", m.identity.scim)
 	}
 	frontend = m.activity.recordRefusals(frontend, log)
 	streams := m.activity.recordRefusals(whip.New(m.service, whip.Config{Origins: hosts, DistrustLoopback: distrustLoopback}, log), log)

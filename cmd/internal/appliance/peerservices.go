@@ -134,7 +134,7 @@ func isSealed(probe *supervisor.Probe) func(context.Context) bool {
 // node's identity service to the other nodes, and falls back to theirs.
 func (p peerServices) shareIdentityDocuments(l *identityLink) {
 	p.links.Handle("GET "+peerIdentityPrefix+peerRootsPath, http.HandlerFunc(l.serveLocalTrustRoots))
-	for _, path := range []string{issuer.AboutPath, issuer.NewsPath} {
+	for _, path := range []string{issuer.AboutPath, issuer.GroupsPath, issuer.NewsPath} {
 		p.links.Handle("GET "+peerIdentityPrefix+path, http.StripPrefix(peerIdentityPrefix, l.admin))
 	}
 	l.peers = p
