@@ -108,17 +108,12 @@ func (m ssoAccounts) checkGroups() error {
 
 func (m ssoAccounts) isInGroup(value string) bool { return slices.Contains(m.user.Groups, value) }
 
-// findProvisioned returns the account that a directory of the provider has created for the user, or store.ErrNone.
-func (m ssoAccounts) findProvisioned() (accountRow, error) {
-	return findProvisionedAccount(m.tx, m.provider.id, m.user.DirectoryID)
-}
-
 // match changes nothing.
 func (m ssoAccounts) match() (out accountMatch, err error) {
 	if err := m.checkGroups(); err != nil {
 		return out, err
 	}
-	provisioned, err := m.findProvisioned()
+	provisioned, err := findProvisionedAccount(m.tx, m.provider.id, m.user.DirectoryID)
 	if err != nil && !errors.Is(err, store.ErrNone) {
 		return out, err
 	}
@@ -131,9 +126,9 @@ func (m ssoAccounts) match() (out accountMatch, err error) {
 	notLinked := refuse(m.entry, causeNotLinked, problem.Coded(http.StatusConflict, wire.CodeSSONotLinked,
 		"an account with your address exists but is not linked to the identity provider", "sign in with your password and link it on the account page, or ask an administrator"))
 	if provisioned.id != "" {
-		// An administrator controls the directory and the provider, and must not gain an officer's account.
+		// An administrator controls the provider's keys, and must not gain an officer's account.
 		links, err := readLinks(m.tx, provisioned.id)
-		if (policy.Roles{policy.Admin}).MayGive(provisioned.roles, nil) != "" || slices.ContainsFunc(links, func(l wire.Link) bool { return l.Issuer == m.provider.issuer }) {
+		if outranksAdmin(provisioned) || slices.ContainsFunc(links, func(l wire.Link) bool { return l.Issuer == m.provider.issuer }) {
 			err = notLinked
 		}
 		return accountMatch{provisioned, false, true}, err

@@ -191,6 +191,9 @@ func (p *serviceProvider) explainResponseError(err error, r Request) error {
 			return newError(kind.reason, kind.hint, "%v", err)
 		}
 	}
+	if strings.Contains(err.Error(), "signature element not present") { // the library exports no sentinel for it
+		return newError(Signature, reimport, "neither the response nor the assertion is signed")
+	}
 	return newError(Malformed, "", "%v", err)
 }
 
