@@ -312,3 +312,33 @@ func TestSSOKeepsTheLocalAdministrator(t *testing.T) {
 		t.Errorf("administrator's password: %v", err)
 	}
 }
+
+func TestSSOLinksProvisionedAccounts(t *testing.T) {
+	r, alice := startWithAdmin(t)
+	p := startOIDC(r, alice)
+	p.mustConfigure(alice, func(s *wire.ProviderSettings) { s.CreateAccounts, s.Claims.DirectoryID = false, "oid" })
+	var directory wire.DirectoryConnection
+	r.do(alice, http.MethodPost, "/v1/directories", wire.DirectorySettings{Name: "HR", Type: wire.DirectorySCIM, SSOProvider: p.ID}, &directory)
+	provision := func(name string) string {
+		w := r.operator(http.MethodPost, "/scim/v2/Users", `{"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "displayName": "From HR",
+			"externalId": "`+name+`-oid", "userName": "`+name+`@example.org"}`, "Authorization", "Bearer "+directory.Token)
+		var created struct{ ID string }
+		if err := json.Unmarshal(w.Body.Bytes(), &created); err != nil || w.Code != http.StatusCreated {
+			t.Fatal(w.Body)
+		}
+		return created.ID
+	}
+	bob, olga := provision("bob"), provision("olga")
+	r.do(alice, http.MethodPut, "/v1/users/"+olga, wire.UserChange{Roles: &[]string{"security"}}, nil)
+	refuse := func(name string, claims idClaims) {
+		t.Helper()
+		_, err := p.signInOIDC(claims)
+		p.expectRefusal(name, err, 409, wire.CodeSSONotLinked, "not linked")
+	}
+	refuse("address alone", idClaims{"oid": "other"})
+	refuse("officer", idClaims{"sub": "olga-1", "oid": "olga-oid"})
+	if got := p.mustSignIn(idClaims{"oid": "bob-oid"}); got.ID != bob || got.Name != "From HR" {
+		t.Errorf("provisioned account: %+v", got)
+	}
+	refuse("second subject", idClaims{"sub": "bob-2", "oid": "bob-oid"})
+}

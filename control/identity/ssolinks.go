@@ -98,9 +98,13 @@ func (l ssoLinks) register(api huma.API) {
 
 func (l ssoLinks) list(ctx context.Context, account string) (out wire.Links, err error) {
 	err = l.service.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
-		if _, err = l.service.target(tx, who(ctx), account); err == nil {
-			out.Links, err = readLinks(tx, account)
+		if _, err = l.service.target(tx, who(ctx), account); err != nil {
+			return err
 		}
+		if out.HasPassword, err = hasPassword(tx, account); err != nil {
+			return err
+		}
+		out.Links, err = readLinks(tx, account)
 		return err
 	})
 	return out, l.service.answer(ctx, err)

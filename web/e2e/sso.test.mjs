@@ -43,6 +43,9 @@ async function useAccount(provider, username, { email, name }) {
   const first = await beginSignIn(email)
   await provider.logIn(first.page, username)
   const user = await signedInUser(first)
+  await first.page.goto(`${server.url}/account`)
+  await first.see('[data-section=sso]', 'is linked')
+  assert.equal(await first.page.isVisible('#new-password'), false)
   await first.page.close()
   await alice.page.goto(`${server.url}/messages`)
   await alice.page.fill('#msg-search', username)
@@ -97,6 +100,7 @@ test('the test of an OIDC provider explains each mistake', { timeout }, async ()
   assert.doesNotMatch(await ctl('sso', 'test', 'Example ID'), /failed|warning/)
 })
 
+// Row TD5.
 test('OIDC: a new user signs in, reads messages and is verified in a meeting', { timeout }, async () => {
   await ctl('groups', 'create', 'Sales')
   await ctl('sso', 'map', 'Example ID', 'sales', '--group', 'Sales')
@@ -121,12 +125,14 @@ test('an address alone links nothing; its owner links the account', { timeout },
   await device.click('sso-link')
   await device.see('[data-section=sso]', 'is linked to Example ID')
   await screenshot(device, 'sso-linked')
-  await device.click('sign-out')
-  await device.click('sso-sign-in')
-  assert.equal((await signedInUser(device)).id, id)
   await device.page.close()
+  const other = await beginSignIn(alice.email)
+  await oidc.logIn(other.page, 'alice')
+  assert.equal((await signedInUser(other)).id, id)
+  await other.page.close()
 })
 
+// Rows TD5 and I1.
 test('SAML: a user with 1500 groups signs in, reads messages and is verified in a meeting', { timeout, skip }, async () => {
   await ctl('sso', 'add', 'Example SAML', '--metadata', saml.metadataFile, '--mail-domain', 'example.net', '--origin', server.url, '--origin', consoleOrigin, '--create-accounts', '--enabled')
   await ctl('sso', 'map', 'Example SAML', 'cn=it,dc=example,dc=net', '--role', 'admin')

@@ -178,7 +178,8 @@ type Link struct {
 
 // Links lists the links of an account.
 type Links struct {
-	Links []Link `json:"links" nullable:"false"`
+	Links       []Link `json:"links" nullable:"false"`
+	HasPassword bool   `json:"hasPassword" doc:"The account also has a password."`
 }
 
 // NewLink names the subject of a link.

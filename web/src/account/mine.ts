@@ -21,8 +21,9 @@ export function mine(app: App): Page {
   const out = h('button', { class: 'button', type: 'button', data: { action: 'sign-out' }, on: { click: () => void signOut() } }, t('account.signOut'));
   const head = h('header', { class: 'mine-head' }, avatar(user.name), h('div', {}, h('h1', {}, raw(user.name)), h('p', { class: 'help' }, raw(user.email))), out);
   const devices = deviceList(app);
-  const element = h('div', { class: 'mine' }, head, singleSignOnSection(account, user.email), devices.element,
-    user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), passwordForm(app, devices.load),
+  const password = passwordForm(app, devices.load);
+  const element = h('div', { class: 'mine' }, head, singleSignOnSection(account, user.email, password), devices.element,
+    user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), password,
     section('factor.title', factorsSection(account, () => void devices.load())));
   return { title: 'account.title', element, shown: () => void devices.load() };
 }

@@ -9,6 +9,7 @@ import type { ProviderChoice, SsoFlow, SsoResponse, SsoService } from './ssoserv
 
 export interface SignInProvider { readonly name: string; readonly protocol: 'oidc' | 'saml'; readonly issuer: string; readonly required: boolean }
 export interface Link { readonly provider: string; readonly issuer: string; readonly subject: string; readonly created: string }
+export interface Links { readonly links: readonly Link[]; readonly hasPassword: boolean }
 export interface ProviderCheck { readonly name: string; readonly status: 'ok' | 'warning' | 'failed'; readonly detail: string; readonly hint?: string }
 export interface ProviderReport {
   readonly provider: string;
@@ -42,7 +43,7 @@ export function splitResponse(flow: string, text: string): SsoResponse[] {
   return Array.from({ length: count }, (_, part) => ({ flow, part, response: text.slice(part * partLength, (part + 1) * partLength) }));
 }
 
-/** Removes a provider's response from the URL and the history, and restores the URL at which the flow began, or `fallback`. */
+/** Removes a provider's response from the URL and the history, and restores the URL at which the flow began. `fallback` is the URL to show otherwise. */
 export function captureProviderResponse(fallback?: string): void {
   const response = readProviderResponse(location);
   if (!response) return history.replaceState(null, '', fallback);
@@ -107,8 +108,8 @@ export class SingleSignOn {
     return this.beginSignedIn('/v1/me/links', 'link');
   }
 
-  async listLinks(): Promise<readonly Link[]> {
-    return (await this.account.do.callIdentity('GET', '/v1/me/links') as { links: Link[] }).links;
+  async listLinks(): Promise<Links> {
+    return await this.account.do.callIdentity('GET', '/v1/me/links') as Links;
   }
 
   /** Runs a sign-in that changes nothing, and ends in a report. For administrators. */

@@ -55,7 +55,12 @@ export function addSingleSignOn(account: Account, { element: form, email, passwo
     void lookUp().then((provider) => (provider ? button.click() : form.requestSubmit()));
   });
   showProvider(null);
-  void lookUp();
+  // With a remembered address, the page has put the focus in the password field.
+  void lookUp().then((provider) => {
+    if (!provider || button.hidden || password.value !== '' || document.activeElement !== password.input) return;
+    button.focus();
+    showProvider(provider);
+  });
 
   if (!hasProviderResponse()) return;
   const status = h('p', { class: 'enter-note', role: 'status' }, h('span', { class: 'spinner' }), h('span', {}, t('sso.finishing')));
@@ -65,8 +70,8 @@ export function addSingleSignOn(account: Account, { element: form, email, passwo
     .finally(() => status.remove());
 }
 
-/** Returns the section that links the signed-in account. It stays hidden if the account has no provider. */
-export function singleSignOnSection(account: Account, email: string): HTMLElement {
+/** Returns the section that links the signed-in account. It stays hidden if the account has no provider, and hides `passwordSection` if it has no password. */
+export function singleSignOnSection(account: Account, email: string, passwordSection: HTMLElement): HTMLElement {
   const sso = new SingleSignOn(account);
   const problem = problemBox();
   const element = h('section', { class: 'card stack', hidden: true, data: { section: 'sso' } });
@@ -74,7 +79,9 @@ export function singleSignOnSection(account: Account, email: string): HTMLElemen
     await sso.resume().catch((e: unknown) => problem.show(failureOf(e).code));
     const provider = await sso.findProvider(email);
     if (!provider) return;
-    const linked = (await sso.listLinks()).some(({ issuer }) => issuer === provider.issuer);
+    const { links, hasPassword } = await sso.listLinks();
+    passwordSection.hidden = !hasPassword;
+    const linked = links.some(({ issuer }) => issuer === provider.issuer);
     element.replaceChildren(h('h2', {}, t('sso.title')), h('p', { class: 'help' }, t(linked ? 'sso.linked' : 'sso.notLinked', { name: provider.name })), problem.element);
     if (!linked) element.append(h('div', {}, actionButton('sso.link', 'sso-link', '', () => sso.link(), problem.show)));
     element.hidden = false;
