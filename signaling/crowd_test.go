@@ -100,3 +100,11 @@ func TestCrowd(t *testing.T) {
 		}
 	})
 }
+
+func TestReportDelayGrowsWithTheRoom(t *testing.T) {
+	for participants, want := range map[int]time.Duration{17: 100 * time.Millisecond, 300: 300 * time.Millisecond, 2000: 500 * time.Millisecond} {
+		if got := scaleReportDelay(participants); got != want {
+			t.Errorf("%d participants: %v, want %v", participants, got, want)
+		}
+	}
+}

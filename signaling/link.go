@@ -248,11 +248,12 @@ func (l *Link) unseated() {
 	l.deadline.Reset(l.svc.cfg.JoinTimeout)
 }
 
-// pushEvent queues an event. Unless now is set, it waits for another frame or for the next stir.
+// pushEvent queues an event. Unless now is set, it waits for another frame or for the next stir,
+// but never until the client would count as too slow.
 func (l *Link) pushEvent(event wire.Body, seq int64, now bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.queue(queuedFrame{event: event, seq: seq}); now {
+	if l.queue(queuedFrame{event: event, seq: seq}); now || len(l.out) >= l.most/2 || l.bytes >= l.mostSize/2 {
 		l.signal()
 	}
 }

@@ -71,6 +71,12 @@ const (
 	reportDelay = 100 * time.Millisecond
 )
 
+// scaleReportDelay returns the delay of roster events in a room of a given size. Each flush is a write
+// to every participant, so the delay grows by a millisecond per participant to bound their rate.
+func scaleReportDelay(participants int) time.Duration {
+	return min(max(reportDelay, time.Duration(participants)*time.Millisecond), 5*reportDelay)
+}
+
 // member returns a seated participant, nil if there is none.
 func (r *room) member(participant string) *Session {
 	r.mu.Lock()
@@ -140,7 +146,7 @@ func (r *room) sendToHosts(e wire.Event) {
 }
 
 // report sends a roster event to the participants of a breakout, except but. In a large room it is
-// delayed by up to reportDelay. The lock is held.
+// delayed by up to scaleReportDelay. The lock is held.
 func (r *room) report(breakoutID string, but *Session, e wire.Event) {
 	body, ok := r.encode(e)
 	if !ok {
@@ -153,7 +159,7 @@ func (r *room) report(breakoutID string, but *Session, e wire.Event) {
 		}
 	}
 	if !now && r.lingers == nil {
-		r.lingers = time.AfterFunc(reportDelay, r.stir)
+		r.lingers = time.AfterFunc(scaleReportDelay(len(r.seated)), r.stir)
 	}
 }
 
