@@ -34,7 +34,7 @@ type directoryFlags struct {
 	LinkBy        *string `placeholder:"ATTRIBUTE" help:"Attribute that the provider's claim must match at the first sign-in: externalId (default) or userName."`
 	AdoptExisting *bool   `negatable:"" help:"Take over existing accounts with the same email address, and groups with the same name."`
 
-	URL               *string        `name:"url" group:"LDAP" placeholder:"URL" help:"ldaps://HOST, or ldap://HOST for StartTLS."`
+	URL               *string        `name:"ldap-url" group:"LDAP" placeholder:"URL" help:"ldaps://HOST, or ldap://HOST for StartTLS."`
 	Plaintext         *bool          `group:"LDAP" negatable:"" help:"Do not use StartTLS. The password is sent unencrypted."`
 	CAFile            *string        `name:"ca-file" group:"LDAP" placeholder:"FILE" help:"CA certificates (PEM) of the server (default: the system's)."`
 	BindDN            *string        `name:"bind-dn" group:"LDAP" placeholder:"DN" help:"User that reads the directory (default: anonymous)."`
