@@ -5,7 +5,9 @@ import (
 	"errors"
 	"math"
 	"net/http"
+	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -19,12 +21,12 @@ import (
 const auditWindow = 50_000
 
 const (
-	// matchAccount takes the same pattern twice. The index id_account_search covers it.
-	matchAccount = `(email LIKE ? ESCAPE '\' OR lower(name) LIKE ? ESCAPE '\')`
+	// matchAccount takes the arguments from toMatchArguments. The index id_account_search covers it.
+	matchAccount = `(? = '' OR email LIKE ? ESCAPE '\' OR lower(name) LIKE ? ESCAPE '\' OR ? <> '' AND lower(name) LIKE lower(?) ESCAPE '\')`
 	selectAudit  = `SELECT number, at, event, outcome, reason, actor, device, object FROM id_audit
 		WHERE organisation = ? AND number > ? AND number < ? AND ? IN ('', actor) AND ? IN ('', outcome)
 		AND (? = '%' OR event LIKE ? ESCAPE '\')
-		AND (? = '%%' OR lower(event || ' ' || reason || ' ' || actor || ' ' || device || ' ' || object) LIKE ? ESCAPE '\') ORDER BY number`
+		AND (? = '%%' OR lower(event || ' ' || reason || ' ' || actor || ' ' || device || ' ' || object) LIKE lower(?) ESCAPE '\') ORDER BY number`
 	selectMembers = `SELECT ` + accountColumns + ` FROM id_account WHERE `
 )
 
@@ -32,7 +34,7 @@ var (
 	searchAccounts = Domain.Query(`SELECT ` + accountColumns + ` FROM id_account
 		WHERE organisation = ? AND email > ? AND ? IN ('', state) AND (? = '' OR roles LIKE ?) AND ` + matchAccount + ` ORDER BY email LIMIT ?`)
 	searchGroups = Domain.Query(`SELECT id, name, (SELECT count(*) FROM id_group_member WHERE group_id = id) FROM id_group
-		WHERE organisation = ? AND name > ? AND lower(name) LIKE ? ESCAPE '\' ORDER BY name LIMIT ?`)
+		WHERE organisation = ? AND name > ? AND (lower(name) LIKE ? ESCAPE '\' OR lower(name) LIKE lower(?) ESCAPE '\') ORDER BY name LIMIT ?`)
 
 	countMembersUpTo = Domain.Query(`SELECT count(*) FROM (SELECT 1 FROM id_group_member WHERE group_id = ? LIMIT ?) AS m`)
 	// A small group is read whole and sorted. A large one is found by walking the accounts in order.
@@ -41,9 +43,10 @@ var (
 	searchLargeGroup = Domain.Query(selectMembers + `organisation = ? AND (SELECT count(*) FROM id_group_member WHERE group_id = ? AND account = id) > 0
 		AND email > ? AND ` + matchAccount + ` ORDER BY email LIMIT ?`)
 
-	searchDevices = Domain.Query(`SELECT d.id, d.name, d.created, d.seen, a.id, a.name, a.email FROM id_account a CROSS JOIN id_device d
-		WHERE a.organisation = ? AND a.email >= ? AND (a.email LIKE ? ESCAPE '\' OR lower(a.name) LIKE ? ESCAPE '\')
-		AND d.account = a.id AND d.closed = 0 AND (a.email > ? OR d.id > ?) ORDER BY a.email, d.id LIMIT ?`)
+	// CROSS JOIN keeps SQLite from starting with the devices.
+	searchDevices = Domain.Query(`SELECT d.id, d.name, d.created, d.seen, a.id, a.name, a.email
+		FROM (SELECT id, name, email FROM id_account WHERE organisation = ? AND email >= ? AND ` + matchAccount + `) AS a CROSS JOIN id_device d
+		WHERE d.account = a.id AND d.closed = 0 AND (a.email > ? OR d.id > ?) ORDER BY a.email, d.id LIMIT ?`)
 
 	searchAuditOldestFirst = Domain.Query(selectAudit + ` LIMIT ?`)
 	searchAuditNewestFirst = Domain.Query(selectAudit + ` DESC LIMIT ?`)
@@ -126,8 +129,17 @@ func checkSearchText(texts ...string) error {
 	return nil
 }
 
-func toSubstringPattern(text string) string {
-	return "%" + escapeLike.Replace(strings.ToLower(text)) + "%"
+func toSubstringPattern(text string) string { return "%" + escapeLike.Replace(text) + "%" }
+
+// toMatchArguments returns the arguments of matchAccount. SQLite's lower() changes only ASCII letters,
+// so a text with other capitals is also matched as it was typed.
+func toMatchArguments(text string) []any {
+	asTyped := ""
+	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.ToLower(r) != r }) {
+		asTyped = toSubstringPattern(text)
+	}
+	lowered := toSubstringPattern(strings.ToLower(text))
+	return []any{text, lowered, lowered, asTyped, asTyped}
 }
 
 // resolveScope validates the text parameters of a request, and returns its organisation.
@@ -138,8 +150,8 @@ func (l lists) resolveScope(ctx context.Context, named string, texts ...string) 
 	return l.service.scope(who(ctx), named)
 }
 
-func readUsers(tx *store.Tx, query store.Query, args ...any) (wire.Users, error) {
-	accounts, err := store.All(tx, query, args, scanAccount)
+func readUsers(tx *store.Tx, query store.Query, search string, limit int, args ...any) (wire.Users, error) {
+	accounts, err := store.All(tx, query, slices.Concat(args, toMatchArguments(search), []any{limit}), scanAccount)
 	out := wire.Users{Users: make([]wire.User, len(accounts))}
 	for i, a := range accounts {
 		out.Users[i] = a.user()
@@ -152,9 +164,8 @@ func (l lists) listUsers(ctx context.Context, in *userPage) (wire.Users, error) 
 	if err != nil {
 		return wire.Users{}, err
 	}
-	pattern := toSubstringPattern(in.Search)
 	return readObject(ctx, l.service, func(tx *store.Tx) (wire.Users, error) {
-		return readUsers(tx, searchAccounts, organisation, in.After, in.State, in.Role, "% "+in.Role+" %", pattern, pattern, in.Limit)
+		return readUsers(tx, searchAccounts, in.Search, in.Limit, organisation, in.After, in.State, in.Role, "% "+in.Role+" %")
 	})
 }
 
@@ -168,7 +179,8 @@ func (l lists) listGroups(ctx context.Context, in *groupListPage) (wire.Groups, 
 		limit = math.MaxInt32
 	}
 	return readObject(ctx, l.service, func(tx *store.Tx) (wire.Groups, error) {
-		found, err := store.All(tx, searchGroups, []any{organisation, in.After, toSubstringPattern(in.Search), limit}, func(row store.Row) (g wire.Group, err error) {
+		args := []any{organisation, in.After, toSubstringPattern(strings.ToLower(in.Search)), toSubstringPattern(in.Search), limit}
+		found, err := store.All(tx, searchGroups, args, func(row store.Row) (g wire.Group, err error) {
 			err = row.Scan(&g.ID, &g.Name, &g.Members)
 			return g, err
 		})
@@ -180,7 +192,6 @@ func (l lists) listMembers(ctx context.Context, in *memberPage) (wire.Users, err
 	if err := checkSearchText(in.After, in.Search); err != nil {
 		return wire.Users{}, err
 	}
-	pattern := toSubstringPattern(in.Search)
 	return readObject(ctx, l.service, func(tx *store.Tx) (wire.Users, error) {
 		organisation, err := groups(l).findOrganisation(tx, who(ctx), in.Group)
 		if err != nil {
@@ -191,9 +202,9 @@ func (l lists) listMembers(ctx context.Context, in *memberPage) (wire.Users, err
 			return wire.Users{}, err
 		}
 		if members < largeGroup {
-			return readUsers(tx, searchSmallGroup, in.Group, in.After, pattern, pattern, in.Limit)
+			return readUsers(tx, searchSmallGroup, in.Search, in.Limit, in.Group, in.After)
 		}
-		return readUsers(tx, searchLargeGroup, organisation, in.Group, in.After, pattern, pattern, in.Limit)
+		return readUsers(tx, searchLargeGroup, in.Search, in.Limit, organisation, in.Group, in.After)
 	})
 }
 
@@ -203,9 +214,9 @@ func (l lists) listDevices(ctx context.Context, in *devicePage) (wire.UserDevice
 		return wire.UserDevices{}, err
 	}
 	device, email, _ := strings.Cut(in.After, ":")
-	pattern := toSubstringPattern(in.Search)
 	return readObject(ctx, l.service, func(tx *store.Tx) (wire.UserDevices, error) {
-		found, err := store.All(tx, searchDevices, []any{organisation, email, pattern, pattern, email, device, in.Limit + 1}, func(row store.Row) (d wire.UserDevice, err error) {
+		args := slices.Concat([]any{organisation, email}, toMatchArguments(in.Search), []any{email, device, in.Limit + 1})
+		found, err := store.All(tx, searchDevices, args, func(row store.Row) (d wire.UserDevice, err error) {
 			var created, seen int64
 			err = row.Scan(&d.ID, &d.Name, &created, &seen, &d.User, &d.UserName, &d.Email)
 			d.Created, d.Seen, d.Current = store.Time(created), store.Time(seen), d.ID == who(ctx).device.id

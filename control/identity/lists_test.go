@@ -20,7 +20,7 @@ const numbersUpTo = `WITH RECURSIVE n (i) AS (SELECT CAST(1 AS BIGINT) UNION ALL
 // The IDs of accounts are in another order than their addresses, as random IDs are.
 var (
 	seedAccounts = identity.Domain.Query(numbersUpTo + `INSERT INTO id_account (id, organisation, email, name, roles, state, created, seen)
-		SELECT 'u_' || (i * 7919 % 1000003) || 'abcdefghijklmnopqrst', 'example.org', 'given.family' || i || '@example.org', 'Given Name ' || i,
+		SELECT 'u_' || (i * 7919 % 1000003) || 'abcdefghijklmnopqrst', 'example.org', 'given.family' || i || '@example.org', CASE WHEN i = 77 THEN 'Åsa Östberg' ELSE 'Given Name ' || i END,
 		CASE WHEN i % 1000 = 0 THEN ' admin member ' ELSE ' member ' END, CASE WHEN i % 2000 = 7 THEN 'disabled' ELSE 'active' END, i, i FROM n`)
 	seedDevices = identity.Domain.Query(numbersUpTo + `INSERT INTO id_device (id, account, proof, name, created, seen, ends, generation, rotated, closed)
 		SELECT 'd_' || i || id, id, id, 'Firefox on Linux', 1, 1, 9000000000000000, 1, 1, 0 FROM n, id_account`)
@@ -80,7 +80,8 @@ func TestListsPageAndSearch(t *testing.T) {
 		list := seedOrganisation(t, engine, 5100, 12, 81_000)
 		for path, want := range map[string]int{
 			"users?search=NAME+509": 11, "users?search=%25": 0, "users?role=admin": 5, "users?state=disabled": 3, "users?role=admin&search=5000": 1,
-			"groups": 12, "groups?search=team+1": 3, "groups?limit=5": 5, "groups?after=Team+7": 2,
+			"users?search=%C3%96stberg": 1,
+			"groups":                    12, "groups?search=team+1": 3, "groups?limit=5": 5, "groups?after=Team+7": 2,
 			"groups/g_0/members": 100, "groups/g_0/members?search=family1@": 0, "groups/g_0/members?search=family2@": 1, "groups/g_2/members?search=family1@": 1,
 			"groups/g_3/members?search=family1@": 0, "audit?after=80990": 11, "audit?after=5&before=9": 3, "audit?outcome=refused": 0,
 		} {
