@@ -49,36 +49,39 @@ after(async () => {
   await server.stop()
 })
 
-// Row DV8. The first release stored the session; the later one also has the outbox and an attestation.
-for (const [name, release] of [['Olive', '996f668'], ['Oscar', '9e2701a0']]) {
-  const skip = spawnSync('git', ['cat-file', '-e', `${release}:web/dist/index.html`], { cwd: root }).status !== 0 && `needs a git clone with commit ${release}`
-  test(`the store that release ${release} wrote is encrypted, and its user stays signed in`, { skip, timeout }, async () => {
-    const hasOutbox = name === 'Oscar'
-    const types = { js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml' }
-    const serveRelease = (page) => page.context().route(({ pathname }) => pathname === '/' || pathname.startsWith('/assets/'), (route) => {
-      const path = new URL(route.request().url()).pathname.replace(/^\/$/, '/index.html')
-      return route.fulfill({ body: execFileSync('git', ['show', `${release}:web/dist${path}`], { cwd: root }), contentType: types[path.split('.').pop()] ?? 'text/html' })
-    })
-    const user = await signUp(name, { prepare: serveRelease })
-    const entry = { id: 'm1', space: 's1', thread: 0, content: { text: 'unsent' }, error: 'forbidden' }
-    if (hasOutbox) await user.page.evaluate((unsent) => window.sotto.account.remote('outbox').add(unsent), entry)
-    const { device } = await readState(user)
-    const old = await dumpVault(user)
-    assert.ok(old.names.includes('session') && old.text.includes(user.email) && old.text.includes('sf1.'), 'the release stores plaintext')
-
-    await user.page.context().unrouteAll()
-    const second = await user.page.context().newPage() // two tabs migrate at once
-    await Promise.all([user.page.reload(), second.goto(server.url)])
-    for (const page of [user.page, second]) assert.equal((await readState({ page })).device, device)
-    const { names, text, extractable } = await dumpVault(user)
-    assert.deepEqual(names, ['encrypted session', ...(hasOutbox ? ['outbox'] : []), 'trust'])
-    assert.deepEqual([user.email, name, 'st1.', 'sf1.'].filter((secret) => text.includes(secret)), [])
-    assert.equal(extractable, false)
-    await user.account('rename', `${name} Renamed`) // uses the device key and the refresh token
-    if (hasOutbox) assert.deepEqual(await user.page.evaluate(() => window.sotto.account.remote('outbox').list()), [entry])
-    await user.page.context().close()
+async function upgradeFrom(release, name, hasOutbox) {
+  const types = { js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml' }
+  const serveRelease = (page) => page.context().route(({ pathname }) => pathname === '/' || pathname.startsWith('/assets/'), (route) => {
+    const path = new URL(route.request().url()).pathname.replace(/^\/$/, '/index.html')
+    return route.fulfill({ body: execFileSync('git', ['show', `${release}:web/dist${path}`], { cwd: root }), contentType: types[path.split('.').pop()] ?? 'text/html' })
   })
+  // Chromium treats a page that the test serves as a public site, which needs permission to reach localhost.
+  const user = await signUp(name, { prepare: (page) => Promise.all([serveRelease(page), page.context().grantPermissions(['local-network-access'])]) })
+  const entry = { id: 'm1', space: 's1', thread: 0, content: { text: 'unsent' }, error: 'forbidden' }
+  if (hasOutbox) await user.page.evaluate((unsent) => window.sotto.account.remote('outbox').add(unsent), entry)
+  const { device } = await readState(user)
+  const old = await dumpVault(user)
+  assert.ok(old.names.includes('session') && old.text.includes(user.email) && old.text.includes('sf1.'), 'the release stores plaintext')
+
+  await user.page.context().unrouteAll()
+  const second = await user.page.context().newPage() // two tabs migrate at once
+  await Promise.all([user.page.reload(), second.goto(server.url)])
+  for (const page of [user.page, second]) assert.equal((await readState({ page })).device, device)
+  const { names, text, extractable } = await dumpVault(user)
+  assert.deepEqual(names, ['encrypted session', ...(hasOutbox ? ['outbox'] : []), 'trust'])
+  assert.deepEqual([user.email, name, 'st1.', 'sf1.'].filter((secret) => text.includes(secret)), [])
+  assert.equal(extractable, false)
+  await user.account('rename', `${name} Renamed`) // uses the device key and the refresh token
+  if (hasOutbox) assert.deepEqual(await user.page.evaluate(() => window.sotto.account.remote('outbox').list()), [entry])
+  await user.page.context().close()
 }
+
+// Row DV8. The first release stored the session; the later one also has the outbox and an attestation.
+const skip = spawnSync('git', ['cat-file', '-e', '996f668:web/dist/index.html'], { cwd: root }).status !== 0 && 'needs a git clone with its history'
+test('the stores of earlier releases are encrypted, and their users stay signed in', { skip, timeout }, async () => {
+  await upgradeFrom('996f668', 'Olive', false)
+  await upgradeFrom('9e2701a0', 'Oscar', true)
+})
 
 // Rows AD3 and DV4.
 test('the page follows feature switches, and a download is refused by client type', { timeout }, async () => {
@@ -114,36 +117,36 @@ test('the page follows feature switches, and a download is refused by client typ
   await bob.page.context().close()
 })
 
-// Row DV2.
-for (const [name, title, requestWipe] of [
-  ['Lena', 'a lost device', async (user) => ctl('devices', 'wipe', user.email, (await ctl('devices', 'list', user.email)).devices[0].id)],
-  ['Leon', 'the browser of a deleted user', (user) => ctl('users', 'remove', user.email)],
-]) {
-  test(`${title} erases its data when it is opened, and the administrator sees that`, { timeout }, async () => {
-    const user = await signUp(name)
-    const { page } = user
-    await user.click('new')
-    await page.waitForURL(/\/m\//)
-    await page.evaluate(async () => {
-      const spool = await (await navigator.storage.getDirectory()).getDirectoryHandle('sotto-downloads', { create: true })
-      await spool.getFileHandle('copy', { create: true })
-      await window.sotto.account.remote('outbox').add({ id: 'm1', space: 's1', thread: 0, content: { text: 'unsent' }, error: '' })
-    })
-    const listSiteData = () => page.evaluate(async () => [...Object.keys(localStorage), ...await Array.fromAsync((await navigator.storage.getDirectory()).keys())])
-    assert.ok((await listSiteData()).includes('sotto.hosts'))
-    await page.goto('about:blank')
-
-    await requestWipe(user)
-    const readStates = async () => (await ctl('devices', 'wipes', user.email)).wipes.map(({ state }) => state)
-    assert.deepEqual(await readStates(), ['pending'])
-    await page.goto(server.url)
-    await user.see('.notice', 'has erased its data')
-    await screenshot(user, 'policy-wiped')
-    assert.deepEqual(await readStates(), ['completed'])
-    assert.deepEqual([await listSiteData(), (await dumpVault(user)).names, (await readState(user)).user], [[], ['trust'], null])
-    await page.context().close()
+async function expectWipe(name, requestWipe) {
+  const user = await signUp(name)
+  const { page } = user
+  await user.click('new')
+  await page.waitForURL(/\/m\//)
+  await page.evaluate(async () => {
+    const spool = await (await navigator.storage.getDirectory()).getDirectoryHandle('sotto-downloads', { create: true })
+    await spool.getFileHandle('copy', { create: true })
+    await window.sotto.account.remote('outbox').add({ id: 'm1', space: 's1', thread: 0, content: { text: 'unsent' }, error: '' })
   })
+  const listSiteData = () => page.evaluate(async () => [...Object.keys(localStorage), ...await Array.fromAsync((await navigator.storage.getDirectory()).keys())])
+  assert.ok((await listSiteData()).includes('sotto.hosts'))
+  await page.goto('about:blank')
+
+  await requestWipe(user)
+  const readStates = async () => (await ctl('devices', 'wipes', user.email)).wipes.map(({ state }) => state)
+  assert.deepEqual(await readStates(), ['pending'])
+  await page.goto(server.url)
+  await user.see('.notice', 'has erased its data')
+  await screenshot(user, 'policy-wiped')
+  assert.deepEqual(await readStates(), ['completed'])
+  assert.deepEqual([await listSiteData(), (await dumpVault(user)).names, (await readState(user)).user], [[], ['trust'], null])
+  await page.context().close()
 }
+
+// Row DV2: a lost device, and a leaver.
+test('a wiped browser erases its data when it is opened, and the administrator sees that', { timeout }, async () => {
+  await expectWipe('Lena', async ({ email }) => ctl('devices', 'wipe', email, (await ctl('devices', 'list', email)).devices[0].id))
+  await expectWipe('Leon', ({ email }) => ctl('users', 'remove', email))
+})
 
 // Row DV3. The shortest timeout is one minute.
 test('an unattended page is signed out, and a page in a meeting is not', { timeout }, async () => {
