@@ -21,8 +21,8 @@ func findLastActivity(d deviceRow, now time.Time, reportedIdle time.Duration) in
 	return max(d.seen, store.Micros(now.Add(-reportedIdle)))
 }
 
-// hasIdledOut reports whether a device that asks for tokens has passed the idle timeout. Whatever
-// it reports, it cannot revive a session whose stored activity is too old.
+// hasIdledOut reports whether a device that asks for tokens has passed the idle timeout. Its
+// report cannot revive a session whose stored activity is too old.
 func hasIdledOut(p policy.Policy, d deviceRow, now time.Time, reportedIdle time.Duration) bool {
 	if p.Idle() == 0 {
 		return false

@@ -76,8 +76,9 @@ async function upgradeFrom(release, name, hasOutbox) {
   await user.page.context().close()
 }
 
-// Row DV8. The first release stored the session; the later one also has the outbox and an attestation.
 const skip = spawnSync('git', ['cat-file', '-e', '996f668:web/dist/index.html'], { cwd: root }).status !== 0 && 'needs a git clone with its history'
+
+// Row DV8. The first release stored the session; the later one also has the outbox and an attestation.
 test('the stores of earlier releases are encrypted, and their users stay signed in', { skip, timeout }, async () => {
   await upgradeFrom('996f668', 'Olive', false)
   await upgradeFrom('9e2701a0', 'Oscar', true)
