@@ -110,10 +110,16 @@ func TestOIDCRefusals(t *testing.T) {
 		r.clock.advance(10 * time.Second) // below the rate at which refusals are summarized
 	}
 
+	keys, _ := p.files.LoadAndDelete("/keys")
 	v := p.visit()
+	_, err := v.submit(v.issueCode(signWith(otherIDPKey()), nil))
+	p.expectRefusal("keys unavailable", err, 502, wire.CodeSSOUnavailable, "unavailable")
+	p.files.Store("/keys", keys)
+
+	v = p.visit()
 	response, thief := v.issueCode(key, nil), v
 	thief.browser = r.device()
-	_, err := thief.submit(response)
+	_, err = thief.submit(response)
 	p.expectRefusal("other device", err, 410, wire.CodeFlowExpired, "another device key")
 	if _, err := v.submit(response); err != nil {
 		t.Errorf("the device that began the flow: %v", err)

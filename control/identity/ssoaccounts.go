@@ -77,7 +77,7 @@ type ssoAccounts struct {
 // accountMatch is the account that a user signs in to. A new one has no ID yet.
 type accountMatch struct {
 	accountRow
-	linked, provisioned bool
+	linked bool
 }
 
 // checkAddress returns the user's address if the provider is authoritative for it, and "" otherwise.
@@ -113,25 +113,25 @@ func (m ssoAccounts) match() (out accountMatch, err error) {
 	if err := m.checkGroups(); err != nil {
 		return out, err
 	}
-	provisioned, err := findProvisionedAccount(m.tx, m.provider.id, m.user.DirectoryID)
-	if err != nil && !errors.Is(err, store.ErrNone) {
-		return out, err
-	}
 	switch a, err := one(m.tx, selectLinkedAccount, scanAccount, m.provider.organisation, m.provider.issuer, m.user.Subject); {
 	case err == nil:
-		return accountMatch{a, true, a.id == provisioned.id}, nil
+		return accountMatch{a, true}, nil
 	case !errors.Is(err, store.ErrNone):
 		return out, err
 	}
 	notLinked := refuse(m.entry, causeNotLinked, problem.Coded(http.StatusConflict, wire.CodeSSONotLinked,
 		"an account with your address exists but is not linked to the identity provider", "sign in with your password and link it on the account page, or ask an administrator"))
+	provisioned, err := findProvisionedAccount(m.tx, m.provider.id, m.user.DirectoryID)
+	if err != nil && !errors.Is(err, store.ErrNone) {
+		return out, err
+	}
 	if provisioned.id != "" {
 		// An administrator controls the provider's keys, and must not gain an officer's account.
 		links, err := readLinks(m.tx, provisioned.id)
 		if outranksAdmin(provisioned) || slices.ContainsFunc(links, func(l wire.Link) bool { return l.Issuer == m.provider.issuer }) {
 			err = notLinked
 		}
-		return accountMatch{provisioned, false, true}, err
+		return accountMatch{provisioned, false}, err
 	}
 	email, err := m.checkAddress()
 	if err != nil {
@@ -171,7 +171,7 @@ func (m ssoAccounts) signIn(f flow) (step wire.SignInStep, err error) {
 	}
 	if a.id == "" {
 		err = m.createAccount(a)
-	} else if !match.provisioned {
+	} else {
 		err = m.updateProfile(a)
 	}
 	if m.entry.Actor = a.id; err == nil && !match.linked {
@@ -206,8 +206,12 @@ func (m ssoAccounts) createAccount(a *accountRow) error {
 	return m.record("account.create", a.id)
 }
 
-// updateProfile copies the name, and the address unless another account has it.
+// updateProfile copies the name, and the address unless another account has it. A directory that
+// manages the account takes precedence.
 func (m ssoAccounts) updateProfile(a *accountRow) error {
+	if _, err := one(m.tx, getProvisioned, scanProvisioned, a.id); !errors.Is(err, store.ErrNone) {
+		return err
+	}
 	email, err := m.checkAddress()
 	if err != nil {
 		return err

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"time"
 
+	"golang.org/x/net/http/httpproxy"
+
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/egress"
 )
@@ -35,7 +37,11 @@ func NewHTTPClient(settings wire.ProviderSettings) (*http.Client, error) {
 			return nil, errors.New("caCertificates: want certificates in PEM")
 		}
 	}
-	proxied := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: guard.Roots}, IdleConnTimeout: time.Minute}
+	selectProxy := httpproxy.FromEnvironment().ProxyFunc()
+	proxied := &http.Transport{
+		Proxy:           func(r *http.Request) (*url.URL, error) { return selectProxy(r.URL) },
+		TLSClientConfig: &tls.Config{RootCAs: guard.Roots}, IdleConnTimeout: time.Minute,
+	}
 	return &http.Client{
 		Transport: transport{guard, guard.NewTransport(), proxied}, Timeout: requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -43,14 +49,15 @@ func NewHTTPClient(settings wire.ProviderSettings) (*http.Client, error) {
 }
 
 type transport struct {
-	guard           egress.Guard
-	direct, proxied http.RoundTripper
+	guard   egress.Guard
+	direct  http.RoundTripper
+	proxied *http.Transport
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	next := t.direct
-	if proxy, _ := http.ProxyFromEnvironment(r); proxy != nil && t.guard.CheckURL(r.URL.String()) == nil {
+	if proxy, _ := t.proxied.Proxy(r); proxy != nil && t.guard.CheckURL(r.URL.String()) == nil {
 		next = t.proxied
 	}
 	response, err := next.RoundTrip(r)

@@ -192,6 +192,8 @@ func (p *relyingParty) checkIDToken(ctx context.Context, d *discovery, r Request
 	token, err := d.verifier.Verify(ctx, raw)
 	if errors.As(err, new(*oidc.TokenExpiredError)) {
 		return nil, newError(Expired, "synchronize both clocks with NTP", "%v", err)
+	} else if err != nil && strings.Contains(err.Error(), "fetching keys") { // the library does not wrap the cause
+		return nil, newError(Unavailable, "check that the identity service can reach "+d.JWKS, "%v", err)
 	} else if err != nil {
 		return nil, newError(Signature, "the provider must sign ID tokens with a published RSA, ECDSA or EdDSA key", "%v", err)
 	}

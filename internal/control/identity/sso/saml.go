@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/crewjam/saml"
@@ -50,6 +51,7 @@ func NewSAML(cfg SAMLConfig) Connector {
 type serviceProvider struct {
 	cfg      SAMLConfig
 	metadata cached[Metadata]
+	parsing  sync.Mutex // anyone can submit a large response, so only one at a time takes CPU and memory
 }
 
 // NewSAMLKey returns a private key (PKCS #1) and a self-signed certificate for signing requests and
@@ -143,6 +145,8 @@ func (p *serviceProvider) Verify(ctx context.Context, r Request, response url.Va
 }
 
 func (p *serviceProvider) parseResponse(m *Metadata, r Request, document []byte) (*saml.Assertion, error) {
+	p.parsing.Lock()
+	defer p.parsing.Unlock()
 	sp := p.configureLibrary(m, r)
 	assertion, err := sp.ParseXMLResponse(document, []string{r.Nonce}, sp.AcsURL)
 	if invalid := new(saml.InvalidResponseError); errors.As(err, &invalid) {
