@@ -35,8 +35,14 @@ export class ConsoleLab {
   /** Without `claim`, the installation has no account yet. */
   static async start({ config = '', claim = true, server = new Server(config) } = {}) {
     const lab = Object.assign(new ConsoleLab(), { server })
-    ;[lab.browser] = await Promise.all([chromium({ more: ['--ignore-certificate-errors'] }), server.start()])
-    if (claim) await lab.signUp(administrator, await lab.claimCode()).catch((error) => lab.stop().then(() => Promise.reject(error)))
+    lab.browser = await chromium({ more: ['--ignore-certificate-errors'] })
+    try {
+      await server.start()
+      if (claim) await lab.signUp(administrator, await lab.claimCode())
+    } catch (error) {
+      await lab.stop() // a running browser would keep the test process alive
+      throw error
+    }
     return lab
   }
 
