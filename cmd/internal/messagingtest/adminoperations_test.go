@@ -6,6 +6,8 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -22,16 +24,16 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-const webhookURL = "https://127.0.0.1:1/classified"
-
 // A13, AD4: the admin API as the console uses it, with every route tested for every role.
 func TestAdminAPI(t *testing.T) {
 	t.Parallel()
 	backups := must(os.MkdirTemp("", "sotto-backups-"))(t)
 	t.Cleanup(func() { check(t, os.RemoveAll(backups)) })
 	check(t, os.Chmod(backups, 0o711)) // for services with users of their own
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(receiver.Close)
 	lab := startLab(t, fmt.Sprintf("[backup]\nkeys = [%q]\nto = [%q]\n[webhooks]\nurls = [%q]\n[sip]\nenabled = true\nlisten = \"127.0.0.1:0\"\ntls_listen = \"\"\n",
-		must(age.GenerateX25519Identity())(t).Recipient(), backups, webhookURL))
+		must(age.GenerateX25519Identity())(t).Recipient(), backups, receiver.URL+"/classified"))
 	root := newRootCaller(t, lab)
 	check(t, messaginglab.Poll(bounded(t), func() error {
 		if status, response := root.send(t, "GET", "/admin/v1/sip/trunks", ""); status != 200 {
