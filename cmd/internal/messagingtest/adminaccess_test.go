@@ -152,6 +152,18 @@ func checkAccessMatrix(t *testing.T, lab *messaginglab.Lab, root adminCaller) {
 		}
 		fmt.Fprintf(&matrix, "%-56s %s\n", route.Pattern, strings.Join(allowed[route.Pattern], " "))
 	}
+	for _, pattern := range adminaccess.ListPublicPatterns() {
+		fmt.Fprintf(&matrix, "%-56s anyone\n", pattern)
+	}
+	for _, pattern := range adminaccess.ListSharedPatterns() {
+		fmt.Fprintf(&matrix, "%-56s as on the public listener\n", pattern)
+	}
+	for _, resource := range append(adminaccess.ListIdentityResources(), adminaccess.KMSResource) {
+		fmt.Fprintf(&matrix, "%-56s as its service decides\n", "/"+resource)
+		if status, response := root.send(t, http.MethodGet, adminaccess.Prefix+"/"+resource, ""); status != http.StatusUnauthorized && status != http.StatusNotFound {
+			t.Errorf("the admin token opens %s: %d %s", resource, status, response)
+		}
+	}
 	const golden = "testdata/admin-access.txt"
 	if *update {
 		check(t, os.WriteFile(golden, []byte(matrix.String()), 0o644))

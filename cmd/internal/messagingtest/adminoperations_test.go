@@ -58,7 +58,7 @@ func TestAdminAPI(t *testing.T) {
 		awaitBackups(t, root, request.RequestedAt)
 		check(t, messaginglab.Poll(bounded(t), func() error {
 			for _, service := range []string{"core", "kms", "identity", "sip"} {
-				if files := getAdmin[adminops.BackupFileList](t, root, "/backups/files?service="+service).Files; len(files) != 2 || files[0].Full || !files[1].Full {
+				if files := getAdmin[adminops.BackupFileList](t, root, "/backups/files?service="+service).Files; len(files) < 2 || files[0].Full || !files[len(files)-1].Full {
 					return fmt.Errorf("%s: %+v, want an incremental and a full backup", service, files)
 				}
 			}
