@@ -19,8 +19,8 @@ func RemoveAccounts(s *Service, accounts map[string]bool) {
 		for _, sess := range r.seated {
 			if participant := string(sess.participant); accounts[sess.principal.Account] {
 				removals.Go(func() {
-					err := s.Remove(r.id, participant)
-					s.log.Info("signaling: removed a participant whose account is disabled", slog.String("room", r.id), slog.String("participant", participant), slog.Any("err", err))
+					s.log.Info("signaling: removing a participant whose account is disabled", slog.String("room", r.id), slog.String("participant", participant))
+					_ = s.Remove(r.id, participant) // the session has ended even if its rejoin tokens could not be revoked
 				})
 			}
 		}

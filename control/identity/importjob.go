@@ -75,9 +75,17 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 	if err != nil {
 		return err
 	}
-	record, err := one(tx, getProvisioned, scanProvisioned, was.id)
-	if err != nil && !errors.Is(err, store.ErrNone) {
-		return err
+	var record provisionedUser
+	var memberOf []string
+	if was.id != "" {
+		if record, err = one(tx, getProvisioned, scanProvisioned, was.id); err != nil && !errors.Is(err, store.ErrNone) {
+			return err
+		}
+	}
+	if was.id != "" && len(row.Groups) > 0 {
+		if memberOf, err = store.All(tx, listGroupsOf, []any{was.id}, scanText); err != nil {
+			return err
+		}
 	}
 	a, err := j.mergeRow(was, email, row)
 	if err != nil {
@@ -107,7 +115,7 @@ func (j *importJob) applyRow(tx *store.Tx, row usercsv.Row) error {
 			return err
 		}
 	}
-	return j.joinGroups(tx, a.id, row.Groups)
+	return j.joinGroups(tx, a.id, memberOf, row.Groups)
 }
 
 // mergeRow returns the account that a row describes. Empty cells keep the values of was.
@@ -168,14 +176,7 @@ func (j *importJob) recordInDirectory(tx *store.Tx, record provisionedUser, was,
 }
 
 // joinGroups adds an account to groups by name, and creates those that do not exist.
-func (j *importJob) joinGroups(tx *store.Tx, account string, names []string) error {
-	if len(names) == 0 {
-		return nil
-	}
-	current, err := store.All(tx, listGroupsOf, []any{account}, scanText)
-	if err != nil {
-		return err
-	}
+func (j *importJob) joinGroups(tx *store.Tx, account string, current, names []string) error {
 	for _, text := range names {
 		name, err := label(text)
 		if err != nil {

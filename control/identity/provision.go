@@ -118,6 +118,8 @@ type provisioner struct {
 	auditAs   entry        // organisation, actor and device
 	dryRun    bool         // nothing is written
 	report    wire.ProvisioningReport
+
+	mailDomain string // the last one found to be the organisation's
 }
 
 func newProvisioner(s *Service, d directoryRow) *provisioner {
@@ -185,8 +187,12 @@ func (p *provisioner) chooseAddress(tx *store.Tx, candidates ...string) (string,
 		if err != nil || strings.HasSuffix(domain, ".invalid") {
 			continue
 		}
+		if domain == p.mailDomain {
+			return email, nil
+		}
 		o, err := organisationByMail(tx, domain)
 		if err == nil && o.domain == p.directory.organisation {
+			p.mailDomain = domain
 			return email, nil
 		} else if err != nil && !errors.Is(err, store.ErrNone) {
 			return "", err

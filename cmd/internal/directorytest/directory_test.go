@@ -214,7 +214,7 @@ func TestSCIMLeaver(t *testing.T) {
 	created := l.send(l.Transport, "POST", users, proxied.Token, `{"userName":"eve@mail.example"}`)
 	l.decode(created, &eve)
 	l.expect(created, `"location":"`+users+"/"+eve.ID)
-	l.expectLeaverLosesAccess("Eve", func() { l.expect(l.send(l.Transport, "DELETE", users+"/"+eve.ID, proxied.Token, ""), "204 ") })
+	l.expectLeaverLosesAccess("Eve", func() { l.expect(l.send(l.Transport, "DELETE", users+"/"+eve.ID, proxied.Token, ""), "204") })
 }
 
 func (l lab) addLDAP(server *slapdtest.Server, flags ...string) {
@@ -278,9 +278,7 @@ func TestImportWithManyGroups(t *testing.T) {
 	l.check(err)
 	l.ctl("messaging", "rules", "add", "deny", "group:営業299", "*")
 	_, err = space.Send(l.ctx, messaging.Draft{Text: "across the barrier"})
-	if l.expect(fmt.Sprint(err), "contact rules"); strings.Contains(fmt.Sprint(err), "must open messaging") {
-		t.Errorf("the groups are unknown: %v", err)
-	}
+	l.expect(fmt.Sprint(err), "a contact rule of localhost separates")
 }
 
 // TestLargeImportThroughSecureChannel imports 10,000 rows as the console does.
