@@ -146,8 +146,13 @@ type appliance struct {
 	children  []*run.Child
 	messaging *messaging      // nil without messaging
 	role      enrollment.Role // for the child services
-	stopping  atomic.Bool
-	reloaded  atomic.Pointer[config.Config] // nil until the first reload
+	runtimeState
+}
+
+// runtimeState is what changes while the appliance runs. Any goroutine may read it.
+type runtimeState struct {
+	stopping atomic.Bool
+	reloaded atomic.Pointer[config.Config] // nil until the first reload
 }
 
 // start opens the components in dependency order. If it fails, stop closes those already open.
