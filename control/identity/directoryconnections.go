@@ -110,7 +110,7 @@ func (dc directoryConnections) register(api huma.API) {
 		func(ctx context.Context, in *directoryIn) (*body[wire.DirectoryTest], error) {
 			return give(ldapSync(dc).testConnection(ctx, in.Directory))
 		})
-	huma.Register(api, operation("sync-directory", http.MethodPost, path+"/sync", "Synchronize an LDAP directory; after 20 s, poll it until running is false", write, 200, 404, 409),
+	huma.Register(api, operation("sync-directory", http.MethodPost, path+"/sync", "Synchronize an LDAP directory; after 15 s, poll it until running is false", write, 200, 404, 409),
 		func(ctx context.Context, in *directoryWith[wire.SyncRequest]) (*connection, error) {
 			if err := ldapSync(dc).syncNow(ctx, in.Directory, in.Body); err != nil {
 				return nil, err

@@ -17,7 +17,7 @@ const (
 	// membership costs 1.
 	syncBatchCost = 2000
 	syncUserCost  = 10
-	// unguardedRemovals may disappear at once, whatever their share, unless they are all there is.
+	// unguardedRemovals is the number of entries that may disappear at once, unless none remains.
 	unguardedRemovals = 5
 )
 

@@ -24,7 +24,7 @@ const (
 	// syncPoll is how often an instance looks for directories that another one has changed.
 	syncPoll = 30 * time.Second
 	// ldapRequestWait is how long an API request waits for a directory, within the clients' timeouts.
-	ldapRequestWait = 20 * time.Second
+	ldapRequestWait = 15 * time.Second
 )
 
 var (

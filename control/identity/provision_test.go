@@ -168,6 +168,22 @@ func TestSCIMAuthority(t *testing.T) {
 	}
 }
 
+func TestRestrictedSCIMCannotRelink(t *testing.T) {
+	r, alice := startWithAdmin(t)
+	p := startOIDC(r, alice)
+	p.mustConfigure(alice, func(s *wire.ProviderSettings) { s.CreateAccounts = true })
+	c := r.addSCIMDirectory(alice, wire.DirectorySettings{Name: "Okta", ViaAppliance: true, SSOProvider: p.ID})
+	bob := p.mustSignIn(nil) // just in time, with the subject bob-1
+	c.send("POST", "/Users", `{"userName":"bob@example.org","externalId":"other"}`, 409)
+	c.send("POST", "/Users", `{"userName":"bob@example.org","externalId":"bob-1"}`, 201, bob.ID)
+
+	carol := c.send("POST", "/Users", `{"userName":"carol@example.org","externalId":"carol-1"}`, 201)
+	c.patch("/Users/"+carol, `{"op":"replace","path":"externalId","value":"mallory-1"}`, 200)
+	if p.mustSignIn(idClaims{"sub": "mallory-1", "email": "mallory@" + domain}).ID == carol {
+		t.Error("another subject was linked to the account")
+	}
+}
+
 func TestLDAPSync(t *testing.T) {
 	each(t, func(r *rig) {
 		user := func(uid string, attributes ...string) string {
@@ -229,6 +245,22 @@ func TestLDAPSync(t *testing.T) {
 		sync(wire.SyncRequest{}, "succeeded")
 		r.expectAccounts(alice, "carol:carol:disabled, dave:dave:disabled, robert:bob:active")
 		r.expectGroupSizes(alice, "eng:2, ops:2")
+
+		// Another instance that shares the database takes turns.
+		first, done := r.Service, make(chan int)
+		r.open()
+		server.Modify(r.T, user("erin"))
+		for _, instance := range []http.Handler{first.Operator(), r.Operator()} {
+			go func() {
+				w, request := httptest.NewRecorder(), httptest.NewRequest("POST", path+"/sync", strings.NewReader("{}"))
+				instance.ServeHTTP(w, request)
+				done <- w.Code
+			}()
+		}
+		if a, b := <-done, <-done; a != 200 || b != 200 {
+			r.Errorf("concurrent requests: %d, %d", a, b)
+		}
+		r.expectAccounts(alice, "carol:carol:disabled, dave:dave:disabled, erin:erin:active, robert:bob:active")
 
 		settings.LDAP.BaseDN = "ou=typo," + slapdtest.Suffix
 		r.do(alice, http.MethodPut, path, settings, nil)

@@ -67,7 +67,7 @@ func (m *membership) addGroup(entry *ldap.Entry, memberDNs []string) {
 			direct.users = append(direct.users, id)
 		}
 	}
-	// The relative IDs of built-in groups, whose SIDs are shorter, are nobody's primary group.
+	// Built-in groups have shorter SIDs, and cannot be primary groups.
 	if sid := entry.GetEqualFoldRawAttributeValue("objectSid"); len(sid) == 28 {
 		rid := strconv.FormatUint(uint64(binary.LittleEndian.Uint32(sid[24:])), 10)
 		direct.users = append(direct.users, m.byPrimaryGroup[rid]...)

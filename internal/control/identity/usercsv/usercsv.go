@@ -177,6 +177,11 @@ func splitList(cell, separators string) (out []string) {
 	return out
 }
 
+// isFormattedNumber reports whether a cell has the form 1001.0 or 1.23457E+15.
+func isFormattedNumber(cell string) bool {
+	return strings.Trim(cell, "0123456789.,E+") == "" && (strings.Contains(cell, "E+") || strings.HasSuffix(cell, ".0"))
+}
+
 func parseRow(record []string, columns map[string]int) Row {
 	cell := func(field string) string {
 		if i, ok := columns[field]; ok && i < len(record) {
@@ -192,6 +197,9 @@ func parseRow(record []string, columns map[string]int) Row {
 		Email: strings.TrimPrefix(norm.NFKC.String(cell("email")), "mailto:"), Name: collapseSpaces(cmp.Or(cell("name"), first+" "+last)),
 		ExternalID: cell("externalId"), UserName: cell("userName"),
 		Roles: splitList(strings.ToLower(norm.NFKC.String(cell("roles"))), ",;|、 \n"), Groups: splitList(cell("groups"), ",;|、，；\n"),
+	}
+	if isFormattedNumber(row.ExternalID) {
+		row.Problem = fmt.Sprintf("externalId: %.40q looks like a number that the spreadsheet has changed; format the column as text", row.ExternalID)
 	}
 	switch state := cell("state"); strings.ToLower(norm.NFKC.String(state)) {
 	case "":

@@ -54,6 +54,13 @@ func TestDefectsNameTheLine(t *testing.T) {
 	}
 }
 
+func TestChangedIdentifiers(t *testing.T) {
+	file, err := Parse([]byte("email;externalId\na;1001.0\nb;1,23457E+15\nc;001001\n"), "")
+	if err != nil || file.Rows[0].Problem == "" || file.Rows[1].Problem == "" || file.Rows[2].Problem != "" {
+		t.Errorf("%+v, %v", file, err)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add([]byte("title\nemail;name;groups;state\r\na@b.example;\"x\ny\";a|b;no\n"))
 	f.Add([]byte("\xff\xfee\x00m\x00a\x00i\x00l\x00\n\x00a\x00"))
