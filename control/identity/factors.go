@@ -172,6 +172,7 @@ func (set factorSet) verifyCode(typed string, e entry) (method string, err error
 	}
 	// Recovery codes are too long to guess. They have no lockout, so that a stolen password cannot
 	// keep the owner out.
+	code = strings.NewReplacer("0", "o", "1", "l").Replace(code) // base32 has neither digit
 	deleted, err := set.tx.Exec(deleteRecoveryCode, set.account.id, hashRecoveryCode(set.account.id, code))
 	if err == nil && deleted == 0 {
 		err = refuse(e, causeRecoveryCode, errCodeWrong())

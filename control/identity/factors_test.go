@@ -103,7 +103,7 @@ func TestTOTPAndRecoveryCodes(t *testing.T) {
 		r.do(r.acceptCode("alice", fullWidth[:9]+"\u3000"+fullWidth[9:]), http.MethodGet, "/v1/users", nil, nil)
 		r.refuseCode("alice", key.Code(now), "TOTP code was used before")
 
-		r.acceptCode("alice", strings.ToUpper(recovery[0]))
+		r.acceptCode("alice", strings.NewReplacer("O", "0", "L", "1").Replace(strings.ToUpper(recovery[0])))
 		r.refuseCode("alice", recovery[0], "recovery code")
 		var list wire.Factors
 		if r.do(alice, http.MethodGet, "/v1/me/factors", nil, &list); list.RecoveryCodes != 9 || len(list.Factors) != 1 || !list.Factors[0].Used.Equal(now) {

@@ -143,7 +143,7 @@ test('an invited administrator enrolls a passkey, which also opens the console o
   await see(page, '.corner-who')
 
   await page.goto(lab.url)
-  await page.getByRole('button', { name: 'パスキー' }).click()
+  await click(page, 'use-passkey')
   await see(page, '.workspace')
 })
 
