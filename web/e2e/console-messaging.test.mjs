@@ -1,10 +1,11 @@
 // The console's pages for keys, messaging and compliance.
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ConsoleLab, administrator } from './console.mjs'
@@ -19,9 +20,17 @@ function recordTraffic(page, traffic) {
   page.on('websocket', (socket) => ['framesent', 'framereceived'].forEach((event) => socket.on(event, ({ payload }) => traffic.push(String(payload)))))
 }
 
-test('the console manages keys and messaging', { timeout: 600_000 }, async (t) => {
-  const lab = await ConsoleLab.start()
-  t.after(() => lab.stop())
+test('the console manages keys and messaging (E1, E2)', { timeout: 600_000 }, async (t) => {
+  const premises = mkdtempSync(join(tmpdir(), 'sotto-premises-'))
+  const [contentDirectory, tokenFile] = [join(premises, 'content'), join(premises, 'token')]
+  writeFileSync(tokenFile, randomBytes(16).toString('hex'))
+  const lab = await ConsoleLab.start({ config: `[messaging]\ncontent_token_file = "${tokenFile}"\n` })
+  let contentProcess
+  t.after(async () => {
+    if (contentProcess?.kill()) await once(contentProcess, 'exit')
+    rmSync(premises, { recursive: true })
+    await lab.stop()
+  })
   const traffic = []
   const prepare = (page) => recordTraffic(page, traffic)
   const [ui, carol, bob] = await Promise.all([lab.signIn(administrator, { prepare }), lab.addUser('Carol Ito', ['compliance']), lab.addUser('Bob Tanaka')])
@@ -54,9 +63,15 @@ test('the console manages keys and messaging', { timeout: 600_000 }, async (t) =
   })
 
   await t.test('a second, independent officer approves eDiscovery', async () => {
+    await lab.run('content', 'enable', 'ediscovery', '-dir', contentDirectory, '-officer-file', officerFile('olga'))
+    // The service runs apart from the appliance, and dials it.
+    contentProcess = spawn(lab.server.binary, [
+      'content', 'serve', '-dir', contentDirectory, '-server', lab.server.url, '-token-file', tokenFile,
+      '-kms-roots', join(lab.server.data, 'kms-certificate.pem'), '-server-roots', join(lab.server.data, 'tls/cert.pem'),
+    ], { stdio: 'ignore' })
     await officer.open('ediscovery')
     await officer.see('.notice', 'not running')
-    await lab.run('content', 'enable', 'ediscovery', '-officer-file', officerFile('olga'))
+    await officer.open('holds')
     await ui.open('consent')
     await ui.row('Requested by olga')
     await ui.review('consent')
@@ -68,7 +83,7 @@ test('the console manages keys and messaging', { timeout: 600_000 }, async (t) =
     await ui.see('dialog[open]')
     await ui.review('consent-approve')
     await ui.confirm({ credential: credentials.otto })
-    await lab.run('content', 'enable', 'ediscovery', '-officer-file', officerFile('olga'))
+    await lab.run('content', 'enable', 'ediscovery', '-dir', contentDirectory, '-officer-file', officerFile('olga')) // spares the service's 30 s retry
     await ui.open('officers')
     await ui.press(ui.action('remove', await ui.row('deputy')))
     await ui.confirm({ credential: credentials.otto })
@@ -86,7 +101,7 @@ test('the console manages keys and messaging', { timeout: 600_000 }, async (t) =
     await officer.review('holds')
   })
 
-  await t.test('a compliance officer searches and extracts, and the appliance relays only ciphertext (E1, E2)', async () => {
+  await t.test('a compliance officer searches and extracts, and the appliance relays only ciphertext', async () => {
     for (const text of ['The merger closes on Friday. <b>Keep it quiet.</b>', '=合併の資料を送りました merger', 'Lunch at noon?']) {
       await sender.send(text)
       await sender.row(text)
@@ -94,7 +109,7 @@ test('the console manages keys and messaging', { timeout: 600_000 }, async (t) =
     await sender.attach({ name: 'merger terms.pdf', mimeType: 'application/pdf', buffer: attachment })
     await sender.sendFiles(1, 'Latest draft')
     await sender.row('Latest draft')
-    await sender.act('closes on Friday', 'more', 'delete', 'confirm')
+    await sender.act('closes on Friday', 'message-menu', 'delete', 'confirm')
     await sender.page.locator('.msg-row', { hasText: 'closes on Friday' }).waitFor({ state: 'detached' })
     const { id } = (await lab.identity('GET', '/v1/users?search=bob')).users[0]
     await lab.identity('PUT', `/v1/users/${id}`, { state: 'disabled' })
@@ -227,6 +242,14 @@ test('the console manages keys and messaging', { timeout: 600_000 }, async (t) =
     await pick(ui, 'accounts', 'bob', 'Bob Tanaka')
     await ui.confirm()
     await ui.see('.toast', 'Messages erased: 3')
+  })
+
+  await t.test('an admin token opens the messaging settings, and no page about accounts or keys', async () => {
+    const holder = await lab.signInWithToken()
+    await holder.open('messaging-policy')
+    await holder.row('group:g_')
+    assert.equal(await holder.page.locator(['users', 'keys', 'consent', 'holds', 'ediscovery'].map((id) => `nav a[href="#/${id}"]`).join()).count(), 0)
+    await holder.page.close()
   })
 
   await t.test('bots and integrations are blocked, allowed and deleted', async () => {

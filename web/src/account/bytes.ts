@@ -52,7 +52,10 @@ export function base64url(bytes: Uint8Array): string {
 /** Reads base64 in either alphabet. */
 export function fromBase64(text: string): Bytes {
   try {
-    return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
+    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+    const bytes = new Uint8Array(binary.length); // Uint8Array.from would first build a list of all characters
+    for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
+    return bytes;
   } catch {
     throw malformed();
   }

@@ -1,7 +1,7 @@
 // Imports users from a CSV file: a dry run first, then the same upload is applied.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Identity } from '../api/schema';
 import { ProvisioningReport } from '../authentication/report';
 import { formatCell } from '../messaging/discoveryexport';
@@ -68,6 +68,8 @@ export function UserImport(): VNode {
   const directories = useQuery(() => api.get('/v1/directories')).data?.directories.filter(({ type }) => type === 'csv') ?? [];
   // A result belongs to the values that were checked, and disappears when they change.
   const [checked, setChecked] = useState<{ values: object; upload: Upload }>();
+  const result = useRef<HTMLDivElement>(null);
+  useEffect(() => void (checked && result.current?.scrollIntoView({ block: 'nearest' })), [checked]);
   const run = async (id: string, request: Request, dryRun: boolean): Promise<void> => {
     const report = await api.post('/v1/user-imports/{import}/run', { path: { import: id }, body: { ...request, dryRun } });
     setChecked({ values: form.values, upload: { id, request, report } });
@@ -93,7 +95,7 @@ export function UserImport(): VNode {
           <Checkbox label={t('passwordCodes')} help={t('passwordCodesHelp')} {...form.bind('passwordCodes')} />
         </Form>
       </Card>
-      <div role="status">{checked?.values === form.values && <Result upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />}</div>
+      <div ref={result} role="status">{checked?.values === form.values && <Result upload={checked.upload} onApply={() => run(checked.upload.id, checked.upload.request, false)} />}</div>
     </>
   );
 }

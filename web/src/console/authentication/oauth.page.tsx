@@ -76,7 +76,7 @@ function ClientList(): VNode {
         rowKey={(row) => row.id}
         columns={[
           { header: common('name'), cell: (row) => <NameCell name={row.name} detail={row.ownerEmail} href={pageLink('oauth', row.id)} /> },
-          { header: t('grants'), cell: (row) => row.grantTypes.map((grant) => <div key={grant}>{t(`grant.${grant}`)}</div>) },
+          { header: t('grants'), cell: (row) => row.grantTypes.map((grant) => <p key={grant}>{t(`grant.${grant}`)}</p>) },
           { header: common('status'), cell: (row) => <AllowedBadge allowed={row.allowed} /> },
           { header: shared('users'), kind: 'number', cell: (row) => formatNumber(row.users) },
         ]}
@@ -108,9 +108,9 @@ function ClientDetails({ client }: { client: Client }): VNode {
       <Card>
         <Details items={[
           [common('status'), <AllowedBadge allowed={client.allowed} />], [t('clientId'), <code>{id}</code>], [t('clientType'), t(client.confidential ? 'type.confidential' : 'type.public')],
-          [t('grants'), client.grantTypes.map((grant) => <div key={grant}>{t(`grant.${grant}`)}</div>)],
-          [t('scopes'), client.scopes.map((scope) => <div key={scope}>{t(`scope.${scope}`)} <code class="muted">{scope}</code></div>)],
-          client.redirectUris.length > 0 && [t('redirectUris'), client.redirectUris.map((uri) => <div key={uri}><code>{uri}</code></div>)],
+          [t('grants'), client.grantTypes.map((grant) => <p key={grant}>{t(`grant.${grant}`)}</p>)],
+          [t('scopes'), client.scopes.map((scope) => <p key={scope}>{t(`scope.${scope}`)} <code class="muted">{scope}</code></p>)],
+          client.redirectUris.length > 0 && [t('redirectUris'), client.redirectUris.map((uri) => <p key={uri}><code>{uri}</code></p>)],
           Boolean(client.bot) && [t('bot'), <a href={pageLink('users', client.bot ?? '')}>{client.bot}</a>],
           [t('owner'), client.ownerEmail || shared('none')], [shared('created'), formatDateTime(client.created)],
         ]} />

@@ -116,7 +116,7 @@ export function ProviderForm({ id, settings }: { id?: string; settings: Settings
   const form = useForm(toValues(settings));
   const submit = async (): Promise<void> => {
     const body = await toSettings(settings, form.values);
-    if (id) await announceSaved(api.put('/v1/providers/{provider}', { path: { provider: id }, body }));
+    if (id) await announceSaved(api.put('/v1/providers/{provider}', { path: { provider: id }, body }).then((saved) => form.set(toValues(saved.settings))));
     else navigate('providers', (await api.post('/v1/providers', { body })).id);
   };
   return (

@@ -82,7 +82,7 @@ function ProviderDetails({ id }: { id: string }): VNode {
           <Button write variant="danger" action="delete" onClick={() => confirmDeletion(provider.settings.name)}>{common('delete')}</Button>
         </PageHeader>
         <Registration provider={provider} />
-        <Card title={t('settings')} description={t('settingsDescription')}><ProviderForm key={JSON.stringify(provider.settings)} id={id} settings={provider.settings} /></Card>
+        <Card title={t('settings')} description={t('settingsDescription')}><ProviderForm id={id} settings={provider.settings} /></Card>
       </>
     )}</Loaded>
   );

@@ -64,7 +64,7 @@ function KeyAudit(): VNode {
           { header: shared('time'), kind: 'nowrap', cell: (row) => formatDateTime(row.time) },
           { header: shared('event'), kind: 'code', cell: (row) => row.event },
           { header: shared('outcome'), cell: (row) => <OutcomeBadge outcome={row.outcome} /> },
-          { header: shared('actor'), cell: (row) => <span class="identifier">{row.actorName ?? row.actor}</span> },
+          { header: shared('actor'), cell: (row) => (row.actorName ? <span class="nowrap">{row.actorName}</span> : row.actor) },
           { header: shared('object'), cell: (row) => <span class="identifier"><NameCell name={row.object?.replace(/^kms:\/\/[^/]+\//, '')} detail={row.reason?.replace(/^(.{120}).+$/su, '$1…')} /></span> },
         ]}
         actions={(row) => <Button small action="details" onClick={() => showRecord(row)}>{shared('details')}</Button>} />

@@ -37,7 +37,7 @@ export function formatFilePath(record: MessageRecord, file: RecordFile): string 
 export function formatCell(text: string): string {
   let [safe, atStart] = ['', true];
   for (const character of text) {
-    safe += atStart && '=+-@＝＋－＠'.includes(character) ? `'${character}` : character;
+    safe += atStart && '=+-@\uFF1D\uFF0B\uFF0D\uFF20'.includes(character) ? `'${character}` : character;
     atStart = ';\t\r\n'.includes(character) || (atStart && /["\p{Z}\p{C}]/u.test(character));
   }
   return /[",\r\n]|^\s/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;

@@ -89,7 +89,7 @@ function ExportDialog({ client, query }: Props): VNode {
 function RecordDialog({ record, space }: { record: MessageRecord; space: SpaceRecord | undefined }): VNode {
   const [members, former] = [space?.members ?? [], space?.formerMembers ?? []];
   const nameOf = useNames([record.sender, record.deletedBy, ...members, ...former]);
-  const listAccounts = (accounts: readonly string[]): VNode[] => accounts.map((id) => <div key={id}>{nameOf(id) !== id && `${nameOf(id)} `}<code class="muted">{id}</code></div>);
+  const listAccounts = (accounts: readonly string[]): VNode[] => accounts.map((id) => <p key={id}>{nameOf(id) !== id && `${nameOf(id)} `}<code class="muted">{id}</code></p>);
   return (
     <Dialog wide title={t('message')}>
       {record.text && <p class="message-text">{record.text}</p>}

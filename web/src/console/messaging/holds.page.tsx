@@ -39,8 +39,8 @@ function ScopeDialog({ hold }: { hold: Hold }): VNode {
   return (
     <Dialog title={hold.name}>
       <Details items={[
-        [t('custodians'), hold.accounts?.map((account) => <div key={account}><NameCell name={nameOf(account)} detail={account} /></div>) ?? missing],
-        [t('spaces'), hold.spaces?.map((space) => <div key={space}><code>{space}</code></div>) ?? missing],
+        [t('custodians'), hold.accounts?.map((account) => <p key={account}><NameCell name={nameOf(account)} detail={account} /></p>) ?? missing],
+        [t('spaces'), hold.spaces?.map((space) => <p key={space}><code>{space}</code></p>) ?? missing],
       ]} />
     </Dialog>
   );
