@@ -44,6 +44,7 @@ case $name in
   platforms) exec make --no-print-directory cross ;;
   race) exec scripts/gotest.sh race ;;
   encoders | identity | messaging | operations | sip) scripts/deps.sh "$name" ;;
+  console) scripts/deps.sh identity ;;
   soak) flags=(-p=1 -timeout=3h -v -run='^TestSoak') ;;
   timing) flags=(-p=1 -timeout=30m) ;;
 esac

@@ -16,7 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/messaging/wire"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/messaging*-openapi.json")
+var update = flag.Bool("update", false, "rewrite the OpenAPI files of messaging")
 
 func TestOpenAPIDocument(t *testing.T) {
 	t.Parallel()

@@ -1179,7 +1179,9 @@ function S(e) {
 }
 function C(e) {
 	try {
-		return Uint8Array.from(atob(e.replaceAll("-", "+").replaceAll("_", "/")), (e) => e.charCodeAt(0));
+		let t = atob(e.replaceAll("-", "+").replaceAll("_", "/")), n = new Uint8Array(t.length);
+		for (let e = 0; e < t.length; e++) n[e] = t.charCodeAt(e);
+		return n;
 	} catch {
 		throw w();
 	}
