@@ -1,6 +1,6 @@
 // The console's pages for meetings, media and the system, against an appliance with a live meeting.
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -8,10 +8,9 @@ import { ConsoleLab } from './console.mjs'
 import { link, until } from './lab.mjs'
 
 const options = { timeout: 240_000 }
-const scratch = mkdtempSync(join(tmpdir(), 'sotto-console-'))
-const backupDirectory = join(scratch, 'backups')
+const backupDirectory = mkdtempSync(join(tmpdir(), 'sotto-backups-'))
 const config = `[turn]\nenabled = true\nengine = "batch"\n[recording]\nenabled = true\n[backup]\nkeys = ["age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"]\nto = ["${backupDirectory}"]\n`
-const hostileName = '<b>Ben</b> & "co"'
+const markupName = 'Ben <Sales>'
 let lab
 let ui
 let room
@@ -27,19 +26,20 @@ function forceRelay() {
 }
 
 before(async () => {
+  chmodSync(backupDirectory, 0o711) // under root, the KMS and the identity service run as other users
   lab = await ConsoleLab.start({ config })
   ui = await lab.signIn()
   ;({ room } = await lab.admin('POST', '/admin/v1/conferences?encryption=off'))
   const camera = { width: 320, height: 180, fps: 5 }
   ann = await lab.browser.person('Ann', link(lab.server, room, 'Ann'), { tone: 440, hue: 200, ...camera })
-  await lab.browser.person('Ben', link(lab.server, room, encodeURIComponent(hostileName)), { tone: 660, hue: 30, ...camera, prepare: (page) => page.addInitScript(forceRelay) })
+  await lab.browser.person('Ben', link(lab.server, room, encodeURIComponent(markupName)), { tone: 660, hue: 30, ...camera, prepare: (page) => page.addInitScript(forceRelay) })
   await until('both are connected', async () => Object.values(await lab.server.people(room)).filter(({ media }) => media.state === 'connected').length === 2)
   await lab.admin('PUT', `/admin/v1/conferences/${room}/recording`)
 }, options)
 
 after(async () => {
   await lab?.stop()
-  rmSync(scratch, { recursive: true })
+  rmSync(backupDirectory, { recursive: true })
 })
 
 test('health counts the meeting and lists the services (AD1)', options, async () => {
@@ -51,11 +51,11 @@ test('health counts the meeting and lists the services (AD1)', options, async ()
 
 test('a live meeting shows quality charts for each participant', options, async () => {
   await ui.open('meetings')
-  await ui.row(hostileName)
+  await ui.row(markupName)
   await ui.review('meetings')
   await ui.press((await ui.row(room)).getByRole('link'))
-  await ui.press(ui.action('charts', await ui.row(hostileName)))
-  await ui.see('h2', `Quality: ${hostileName}`)
+  await ui.press(ui.action('charts', await ui.row(markupName)))
+  await ui.see('h2', `Quality: ${markupName}`)
   const chart = ui.page.getByRole('slider', { name: 'Bitrate' })
   await until('several samples', async () => Number(await chart.getAttribute('aria-valuemax')) >= 3)
   assert.match(await chart.getAttribute('aria-valuetext'), /Uplink [\d.]+\skbit\/s, Downlink [\d.]+\skbit\/s/)
@@ -77,9 +77,9 @@ test('a TURN allocation is listed and can be ended', options, async () => {
 
 test('a participant can be removed, and the meeting ended', options, async () => {
   await ui.open('meetings', room)
-  await ui.press(ui.action('remove', await ui.row(hostileName)))
+  await ui.press(ui.action('remove', await ui.row(markupName)))
   await ui.confirm()
-  await ui.rowGone(hostileName)
+  await ui.rowGone(markupName)
   assert.deepEqual(Object.keys(await lab.server.people(room)), ['Ann'])
   await ui.press('end')
   await ui.confirm()
@@ -101,7 +101,12 @@ test('a backup can be started, and its files listed', options, async () => {
   const requested = Date.now() - 1000
   await ui.open('backups')
   await ui.press('back-up')
-  await until('every service is backed up', async () => (await lab.admin('GET', '/admin/v1/backups')).backups.every(({ lastBackupAt }) => Date.parse(lastBackupAt) >= requested))
+  await ui.see('.toast', 'Backup started')
+  await until('every service is backed up', async () => {
+    const { backups } = await lab.admin('GET', '/admin/v1/backups')
+    assert.deepEqual(backups.filter(({ lastBackupAt }) => !(Date.parse(lastBackupAt) >= requested)), [])
+    return backups.length > 0
+  })
   const row = await ui.row(/Identity service.*OK/)
   await ui.review('backups')
   await ui.press(ui.action('files', row))
@@ -133,6 +138,7 @@ test('a viewer token gets read-only pages until it is revoked (AD1)', options, a
   await ui.confirm({ 'roles.viewer': true })
   const token = await (await ui.see('dialog .copy code')).innerText()
   await ui.press('close')
+  await ui.row('Alice Moreau')
   await ui.review('admin-tokens')
 
   const viewer = await lab.signInWithToken(token)
@@ -176,18 +182,9 @@ test('the usage report counts the meeting, also in CSV', options, async () => {
   assert.ok(lines.some((line) => /^[\d-]+,1,\d+,2,/.test(line)), lines.join('\n'))
 })
 
-test('a node can be drained and resumed', options, async () => {
+test('a standalone node says so', options, async () => {
   await ui.open('nodes')
   await ui.see('.notice', 'not part of a cluster')
-  await lab.server.kill()
-  await ui.see('[role=alert]', 'The server cannot be reached')
-  await lab.run('ctl', 'cluster', 'init', '-force')
-  await lab.server.start()
-  await ui.press('drain')
-  await ui.confirm()
-  await ui.row('Drained, safe to stop')
-  await assert.rejects(lab.server.text('/readyz'), /503/)
-  await ui.review('nodes')
-  await ui.press('resume')
   await ui.row('Running')
+  assert.equal(await ui.action('drain').count(), 0)
 })

@@ -218,6 +218,7 @@ export class ConsolePage {
         select.dispatchEvent(new Event('change'))
       }, language)
       await this.see(`html[lang=${language}]`)
+      await page.evaluate(() => scrollTo(0, 0))
       if (process.env.SOTTO_PICTURES) await page.screenshot({ path: join(pictures, `console-${name}-${language}.png`), fullPage: true })
       const problems = await page.evaluate(async () => {
         const { violations } = await window.axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa'], resultTypes: ['violations'] })

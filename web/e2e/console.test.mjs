@@ -12,7 +12,7 @@ test('the first run creates the administrator, who manages the appliance and its
   await ui.fill({ code, ...administrator })
   await ui.press('submit')
 
-  await ui.see('main[data-page=setup] .notice', 'backup')
+  await ui.see('main[data-page=setup] summary', /Passed checks \([1-9]/)
   await ui.open('health')
   await ui.see('.stats div', /^Nodes ready1 \/ 1$/)
   await ui.open('users')

@@ -30,7 +30,7 @@ export const suites = {
   browsers: ['whip.test.mjs', 'meeting.test.mjs', 'hosting.test.mjs', 'relay.test.mjs', 'handover.test.mjs', 'recording.test.mjs'],
   cluster: ['cluster.test.mjs', 'upgrade.test.mjs'],
   codecs: ['svc.test.mjs', 'codecs.test.mjs'],
-  console: ['console-signin.test.mjs', 'console-appliance.test.mjs', 'console-telephony.test.mjs', 'console-accounts.test.mjs', 'console-messaging.test.mjs', 'console-authentication.test.mjs'],
+  console: ['console-nodes.test.mjs', 'console-signin.test.mjs', 'console-appliance.test.mjs', 'console-telephony.test.mjs', 'console-accounts.test.mjs', 'console-messaging.test.mjs', 'console-authentication.test.mjs'],
   e2ee: ['e2ee-go.test.mjs', 'hostile.test.mjs', 'secrecy.test.mjs', 'e2ee.test.mjs'],
   encoders: ['encoders.test.mjs'],
   identity: ['sso.test.mjs', 'factors.test.mjs', 'devicepolicy.test.mjs'],

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import type { Admin } from '../api/schema';
-import { account, principal } from '../session';
 import {
   Badge, Button, PageHeader, PagedTable, SelectField, TextField, adminPermissions, api, common, definePage, download, formatDateTime, missing, useDebounced, useForm,
 } from '../ui';
 import type { PageRequest } from '../ui';
+import { lookUpActors } from './actors';
 import { t } from './audit.text';
 import { localPeriod } from './period';
 
@@ -14,13 +14,6 @@ const kinds = ['admin', 'meeting', 'security', 'failure'] as const;
 const outcomes = ['done', 'refused', 'failed'] as const;
 const outcomeTones = { done: 'good', refused: 'warning', failed: 'danger' } as const;
 
-/** Returns the display names of accounts. The log is still useful without them, so a failure yields none. */
-async function lookUpActors(events: readonly AuditEvent[]): Promise<Map<string, string>> {
-  const ids = [...new Set(events.map(({ actor = '' }) => actor).filter((actor) => actor.startsWith('u_')))];
-  const people = ids.length > 0 && principal.get()?.kind === 'account' ? await account.do.lookUpPeople(ids).catch(() => []) : [];
-  return new Map(people.map(({ id, name }) => [id, name]));
-}
-
 function Audit(): VNode {
   const form = useForm({ kind: '' as AuditEvent['kind'] | '', outcome: '' as AuditEvent['outcome'] | '', event: '', actor: '', room: '', from: '', to: '' });
   const { kind, outcome, event, actor, room, from, to } = useDebounced(form.values);
@@ -28,7 +21,7 @@ function Audit(): VNode {
   const load = async ({ cursor, limit }: PageRequest): Promise<{ rows: (AuditEvent & { actorName: string | undefined })[]; next: string | undefined }> => {
     // One extra row tells whether there is a next page.
     const events = (await api.get('/admin/v1/activity', { query: { ...filter, before: cursor, limit: limit + 1 } })).activity ?? [];
-    const names = await lookUpActors(events);
+    const names = await lookUpActors(events.map((row) => row.actor ?? ''));
     const rows = events.slice(0, limit).map((row) => ({ ...row, actorName: names.get(row.actor ?? '') }));
     return { rows, next: events.length > limit ? events[limit - 1]?.id : undefined };
   };

@@ -10,6 +10,8 @@ export const t = defineText({
   noAlerts: ['No alerts', 'アラートはありません'],
   'severity.critical': ['Critical', '重大'],
   'severity.warning': ['Warning', '警告'],
+  'kind.backup_failed': ['Backup failed', 'バックアップの失敗'],
+  'kind.certificate_warning': ['Certificate', '証明書'],
   ready: ['Ready', '稼働中'],
   notReady: ['Not ready', '受付停止中'],
   reason: ['Reason', '理由'],

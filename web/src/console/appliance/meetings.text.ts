@@ -2,7 +2,7 @@ import { defineText } from '../i18n';
 
 export const t = defineText({
   title: ['Live meetings', '進行中の会議'],
-  description: ['Participants and connection quality. The console has no access to audio, video or chat.', '参加者と通信品質を確認できます。音声・映像・チャットの内容にはアクセスできません。'],
+  description: ['Participants and connection quality.', '参加者と通信品質を確認できます。'],
   empty: ['No meetings in progress', '進行中の会議はありません'],
   room: ['Room', 'ルーム'],
   participants: ['Participants', '参加者'],

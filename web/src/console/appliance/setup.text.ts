@@ -8,7 +8,7 @@ export const t = defineText({
   administrator: ['Create the administrator', '管理者を作成する'],
   claimed: ['The first account exists.', '最初のアカウントは作成済みです。'],
   unclaimed: ['There is no account yet. Sign out to create the first administrator.', 'アカウントがまだありません。サインアウトして、最初の管理者を作成してください。'],
-  secondFactor: ['Protect your account with a second factor', '2 段階認証でアカウントを保護する'],
+  secondFactor: ['Protect your account with a second factor', 'アカウントを 2 段階認証で保護する'],
   secondFactorText: ['An administrator’s password alone should not open the console.', '管理者のパスワードだけでコンソールに入れる状態は避けてください。'],
   doctor: ['Check this node', 'このノードを診断する'],
   doctorText: ['The findings of “sotto doctor”. Most need a change to the configuration file or the host.', '「sotto doctor」の診断結果です。多くの項目は、設定ファイルまたはホストの設定変更で解消できます。'],

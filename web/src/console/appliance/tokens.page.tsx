@@ -5,6 +5,7 @@ import {
   Badge, Button, Card, CheckboxGroup, DataTable, Details, FormDialog, Loaded, NumberField, PageHeader, TextField, adminPermissions, api, common, confirmAction,
   definePage, formatDate, formatDateTime, openDialog, showSecret, useForm, useQuery,
 } from '../ui';
+import { lookUpActors } from './actors';
 import { t } from './tokens.text';
 
 function CreateDialog({ available }: { available: readonly Admin['Role'][] }): VNode {
@@ -34,6 +35,8 @@ function revokeToken(name: string): void {
 
 function Tokens(): VNode {
   const query = useQuery(() => api.get('/admin/v1/admin-tokens'));
+  const creators = query.data?.tokens.map(({ createdBy }) => createdBy) ?? [];
+  const names = useQuery(() => lookUpActors(creators), creators);
   const roles = useQuery(() => api.get('/admin/v1/roles'));
   const available = roles.data?.roles;
   return (
@@ -49,7 +52,7 @@ function Tokens(): VNode {
             { header: common('name'), cell: ({ name }) => <strong>{name}</strong> },
             { header: t('roles'), cell: (token) => <div class="row">{token.roles?.map((role) => <Badge key={role}>{t.value('role', role)}</Badge>)}</div> },
             { header: t('created'), kind: 'nowrap', cell: ({ createdAt }) => formatDate(createdAt) },
-            { header: t('createdBy'), cell: ({ createdBy }) => createdBy },
+            { header: t('createdBy'), cell: ({ createdBy }) => names.data?.get(createdBy) ?? createdBy },
             { header: t('expires'), kind: 'nowrap', cell: ({ expiresAt }) => (Date.parse(expiresAt) < Date.now() ? <Badge tone="danger">{t('expired')}</Badge> : formatDate(expiresAt)) },
             { header: t('lastUsed'), kind: 'nowrap', cell: ({ lastUsedAt }) => formatDateTime(lastUsedAt) },
           ]}

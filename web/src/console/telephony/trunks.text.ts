@@ -44,7 +44,7 @@ export const t = defineText({
   registered: ['Registered', '登録済み'],
   'state.up': ['Up', '接続中'],
   'state.down': ['Down', '応答なし'],
-  'state.unknown': ['Not monitored', '監視なし'],
+  'state.unknown': ['Unknown', '不明'],
 
   addRoute: ['Add route', 'ルートを追加'],
   editRoute: ['Edit route {name}', 'ルート {name} を編集'],

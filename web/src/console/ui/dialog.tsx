@@ -41,6 +41,7 @@ function Modal({ title, wide, children }: DialogProps): VNode {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
+    dialog?.querySelector<HTMLElement>('form :is(input, select, textarea):enabled')?.focus();
     return () => {
       dialog?.close(); // returns the focus to the opener
       // The opener may be gone, as after deleting its row.
