@@ -24,6 +24,10 @@ func listScopes(operationID string) []string {
 	return nil
 }
 
+// reactionsPattern is the route of set-reactions. It needs messages:read too, because its response is
+// any member's message, whose key a writer can fetch.
+const reactionsPattern = http.MethodPut + " " + wire.BasePath + "/spaces/{space}/messages/{sequence}/reactions"
+
 // checkRequestScope refuses an operation that the caller's token has no scope for. It must precede
 // forwarding, because another installation does not see the token.
 func (s *Server) checkRequestScope(w http.ResponseWriter, r *http.Request, caller Caller) error {
@@ -32,6 +36,9 @@ func (s *Server) checkRequestScope(w http.ResponseWriter, r *http.Request, calle
 	}
 	_, pattern := s.mux.Handler(r)
 	scopes := s.scopes[pattern]
+	if pattern == reactionsPattern && caller.Claims.Allows(scopes...) {
+		scopes = []string{token.ScopeMessagesRead}
+	}
 	err := checkScope(caller, scopes...)
 	if err != nil {
 		w.Header().Set("WWW-Authenticate", token.FormatScopeChallenge(scopes...))
