@@ -38,6 +38,10 @@ func Preview(document []byte, running Config) *Report {
 		old := runningEntries[i]
 		if r.origins[e.key].secretFile != "" || literal(e.value, e.tag, false) == literal(old.value, old.tag, true) {
 			e.value.Set(old.value)
+			// Validation reports two equal database URLs, which would confirm a guess under another key.
+			if strings.HasSuffix(e.key, ".database") && e.value.String() != "" {
+				e.value.SetString("postgres://localhost/" + e.key)
+			}
 		}
 	}
 	r.validateValues()

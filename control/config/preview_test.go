@@ -46,3 +46,21 @@ func TestAdminNameIsValidated(t *testing.T) {
 		}
 	}
 }
+
+func TestPreviewConfirmsNoDatabaseGuess(t *testing.T) {
+	const secret = "postgres://sotto:classified@localhost/sotto"
+	running, err := Load("", []byte("[store]\ndatabase = \""+secret+"\"\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{`database = "********"`, `database_file = "/absent"`} {
+		for _, guess := range []string{secret, "postgres://sotto:wrong@localhost/sotto"} {
+			if err := Preview([]byte("[store]\n"+line+"\n[kms]\ndatabase = \""+guess+"\"\n"), running).Err(); err != nil {
+				t.Errorf("%s, and the guess %s: %v", line, guess, err)
+			}
+		}
+	}
+	if Preview([]byte("[store]\ndatabase = \""+secret+"\"\n[kms]\ndatabase = \""+secret+"\"\n"), running).Err() == nil {
+		t.Error("a document that repeats its own database URL is valid")
+	}
+}
