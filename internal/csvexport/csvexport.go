@@ -9,7 +9,10 @@ import (
 	"io"
 	"strings"
 	"time"
+	"unicode"
 )
+
+const formulaPrefixes = "=+-@＝＋－＠"
 
 // SetHeaders sets the HTTP headers of a download.
 func SetHeaders(set func(name, value string), filename string) {
@@ -58,9 +61,29 @@ func FormatCell(value any) string {
 		return fmt.Sprintf("%.6f", v)
 	case string:
 		isNumber := strings.Trim(strings.TrimPrefix(v, "+"), "0123456789") == ""
-		if !isNumber && strings.IndexAny(strings.TrimSpace(v), "=+-@＝＋－＠") == 0 {
-			return "'" + v
+		if !isNumber && strings.IndexAny(strings.TrimSpace(v), formulaPrefixes) == 0 {
+			v = "'" + v
 		}
+		return escapeAfterSeparators(v)
 	}
 	return fmt.Sprint(value)
+}
+
+// escapeAfterSeparators puts an apostrophe before a formula that follows a semicolon, a tab or a line
+// break, where a spreadsheet that is set to another separator begins a cell.
+func escapeAfterSeparators(text string) string {
+	const separators = ";\t\r\n"
+	if !strings.ContainsAny(text, separators) {
+		return text
+	}
+	var out strings.Builder
+	atStart := false
+	for _, r := range text {
+		if atStart && strings.ContainsRune(formulaPrefixes, r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		atStart = strings.ContainsRune(separators, r) || atStart && (r == '"' || unicode.IsSpace(r) || !unicode.IsGraphic(r))
+	}
+	return out.String()
 }
