@@ -125,6 +125,11 @@ func (s *Service) setUser(ctx context.Context, c *caller, account string, to wir
 		if _, err := tx.Exec(setAccount, a.name, keepRoles(a.roles), a.state, a.id); err != nil {
 			return err
 		}
+		if a.state != was.state { // a directory must not undo this decision
+			if _, err := tx.Exec(clearSuspended, a.id); err != nil {
+				return err
+			}
+		}
 		if a.state == disabled && was.state != disabled {
 			e.Event = "account.disable"
 			if err := s.signOutAll(tx, a.id, ""); err != nil {
@@ -149,7 +154,7 @@ func (s *Service) setUser(ctx context.Context, c *caller, account string, to wir
 			}
 		}
 		if a.state != was.state || !slices.Equal(was.roles, a.roles) {
-			if err := s.notify(tx, a.id, ""); err != nil {
+			if err := announceRoles(tx, s, a); err != nil {
 				return err
 			}
 		}

@@ -96,7 +96,7 @@ func (dc directoryConnections) register(api huma.API) {
 		})
 	huma.Register(api, operation("change-directory", http.MethodPut, path, "Replace the settings of a directory", secret, 200, 400, 404, 409),
 		func(ctx context.Context, in *directoryWith[wire.DirectorySettings]) (*connection, error) {
-			return give(dc.change(ctx, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error { return dc.save(tx, d, in.Body) }))
+			return give(dc.change(ctx, in.Directory, "directory.change", func(tx *store.Tx, d *directoryRow) error { return dc.save(tx, who(ctx), d, in.Body) }))
 		})
 	huma.Register(api, operation("delete-directory", http.MethodDelete, path, "Delete a directory and keep its accounts and groups", write, 204, 404),
 		func(ctx context.Context, in *directoryIn) (*nothing, error) { return nil, dc.delete(ctx, in.Directory) })
@@ -223,7 +223,7 @@ func (dc directoryConnections) create(ctx context.Context, in *makeDirectory) (w
 		if in.Body.Type == wire.DirectorySCIM {
 			token = dc.issueToken(d)
 		}
-		return dc.save(tx, d, in.Body)
+		return dc.save(tx, who(ctx), d, in.Body)
 	})
 	out.Token = token
 	return out, err
@@ -242,7 +242,7 @@ func (dc directoryConnections) rotateToken(ctx context.Context, directory string
 			return err
 		}
 		token = dc.issueToken(d)
-		return dc.save(tx, d, d.DirectorySettings)
+		return dc.save(tx, who(ctx), d, d.DirectorySettings)
 	})
 	out.Token = token
 	return out, err
@@ -271,13 +271,19 @@ func (dc directoryConnections) detachUser(ctx context.Context, in *directoryUser
 }
 
 // save validates settings, and stores them in a new or an existing directory.
-func (dc directoryConnections) save(tx *store.Tx, d *directoryRow, to wire.DirectorySettings) (err error) {
+func (dc directoryConnections) save(tx *store.Tx, c *caller, d *directoryRow, to wire.DirectorySettings) (err error) {
 	if to.Name, err = label(to.Name); err != nil {
 		return bad(fmt.Errorf("name: %w", err))
 	}
 	to.LinkBy = cmp.Or(to.LinkBy, wire.LinkByExternalID)
 	if err := checkDirectorySettings(d.DirectorySettings, to); err != nil {
 		return err
+	}
+	// LDAP connections reach private addresses, and a test reports what answers there.
+	newServer := to.LDAP != nil && (d.LDAP == nil || d.LDAP.URL != to.LDAP.URL)
+	if newServer && d.organisation != dc.service.cfg.Name && !c.roles().May(policy.Organisations) {
+		return refuse(c.entry("directory.change", d.organisation, d.id+": "+to.Name), CauseRight+" reach private networks",
+			problem.New(http.StatusForbidden, "only an operator can set the LDAP server of this organisation", "ask an operator"))
 	}
 	if to.SSOProvider != "" && to.SSOProvider != d.SSOProvider {
 		owner, err := one(tx, getProviderOrganisation, scanText, cleanText(to.SSOProvider, 64))

@@ -10,6 +10,7 @@ import (
 var (
 	countAccountsIfExists = Domain.Query(`SELECT count(*) FROM id_account WHERE EXISTS (SELECT 1 FROM id_organisation WHERE domain = ?)`)
 	dropOrganisationCodes = Domain.Query(`DELETE FROM id_code WHERE organisation = ?`)
+	dropAllProviders      = Domain.Query(`DELETE FROM id_provider WHERE organisation = ?`)
 	dropOrganisation      = Domain.Query(`DELETE FROM id_organisation WHERE domain = ?`)
 )
 
@@ -31,7 +32,7 @@ func ReleaseName(ctx context.Context, s *store.Store, name string) error {
 		if accounts > 0 {
 			return errors.New("identity: " + name + " has accounts")
 		}
-		for _, query := range []store.Query{dropOrganisationCodes, dropMail, dropOrganisation} {
+		for _, query := range []store.Query{dropOrganisationCodes, dropAllProviders, dropMail, dropOrganisation} {
 			if _, err := tx.Exec(query, name); err != nil {
 				return err
 			}

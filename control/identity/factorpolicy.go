@@ -72,6 +72,25 @@ func enforceFactorPolicy(tx *store.Tx, a accountRow, d deviceRow, e entry) error
 	return refuse(e, causeSingleFactor, problem.New(http.StatusUnauthorized, "the organisation now requires a second factor", "sign in again"))
 }
 
+// announceRoles tells token verifiers that an account's roles or state have changed. They apply new
+// roles to tokens that are already issued, so it first signs out the devices that lack a second
+// factor which the account now needs.
+func announceRoles(tx *store.Tx, s *Service, a accountRow) error {
+	open, err := store.All(tx, openDevices, []any{a.id}, scanDevice)
+	if err != nil {
+		return err
+	}
+	for _, d := range open {
+		if err = enforceFactorPolicy(tx, a, d, entry{}); errors.As(err, new(*refusal)) {
+			err = s.signOut(tx, d)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return s.notify(tx, a.id, "")
+}
+
 // factorAdministration serves the policy, and the factors of other users.
 type factorAdministration struct{ service *Service }
 

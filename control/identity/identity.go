@@ -346,6 +346,10 @@ func (s *Service) retireOne(tx *store.Tx, a accountRow) error {
 		if err := tx.One(activeAdmins, []any{a.organisation}, &admins); err != nil || admins < 2 {
 			return err
 		}
+		// The last one with a password is needed during an outage of the identity provider.
+		if local, err := store.All(tx, selectLocalAdmins, []any{a.organisation}, scanText); err != nil || slices.Equal(local, []string{a.id}) {
+			return err
+		}
 	}
 	if _, err := tx.Exec(setAccount, a.name, keepRoles(a.roles), disabled, a.id); err != nil {
 		return err

@@ -42,6 +42,7 @@ var (
 		status = excluded.status, suspended = excluded.suspended, linkable = excluded.linkable, attributes = excluded.attributes, modified = excluded.modified`)
 	countPasswordlessLinks = Domain.Query(`SELECT count(*) FROM id_link l JOIN id_provider p ON p.issuer = l.issuer AND p.organisation = l.organisation
 		WHERE l.account = ? AND p.id = ? AND l.subject = ? AND NOT EXISTS (SELECT 1 FROM id_password WHERE account = l.account)`)
+	clearSuspended  = Domain.Query(`UPDATE id_directory_user SET suspended = FALSE WHERE account = ?`)
 	setAccountEmail = Domain.Query(`UPDATE id_account SET email = ? WHERE id = ?`)
 )
 
@@ -403,7 +404,7 @@ func (p *provisioner) saveAccount(tx *store.Tx, was, a accountRow) error {
 		{a.email != was.email || rolesChanged, func() error { return p.exec(tx, spendKind, was.email, resetCode) }},
 		{event == "account.disable", func() error { return p.service.signOutAll(tx, a.id, "") }},
 		{event == "account.enable", func() error { return p.exec(tx, seenAccount, now, a.id) }}, // restarts the inactivity period
-		{a.state != was.state || rolesChanged, func() error { return p.service.notify(tx, a.id, "") }},
+		{a.state != was.state || rolesChanged, func() error { return announceRoles(tx, p.service, a) }},
 	} {
 		if step.needed {
 			if err := step.run(); err != nil {

@@ -284,7 +284,8 @@ func (m ssoAccounts) applyRoles(a accountRow) error {
 	if _, err := m.tx.Exec(spendKind, a.email, resetCode); err != nil { // it was issued for the old roles
 		return err
 	}
-	if err := m.service.notify(m.tx, a.id, ""); err != nil {
+	a.roles = roles
+	if err := announceRoles(m.tx, m.service, a); err != nil {
 		return err
 	}
 	return m.record("account.roles", a.id+": "+roles.String())
