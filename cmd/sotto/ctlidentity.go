@@ -41,6 +41,7 @@ type identityCommands struct {
 	Directories  directoryCommands   `cmd:"" help:"Manage the SCIM, LDAP and CSV directories that provision accounts."`
 	Bots         botCommands         `cmd:"" help:"Manage bots."`
 	Integrations integrationCommands `cmd:"" help:"Manage integrations, which act for users through the API gateway."`
+	OAuth        oauthCommands       `cmd:"" name:"oauth" help:"Manage OAuth clients."`
 	Devices      struct {
 		List   devicesList   `cmd:"" default:"withargs" help:"List a user's signed-in devices."`
 		Remove devicesRemove `cmd:"" help:"Sign out one of a user's devices, or all of them."`
