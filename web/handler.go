@@ -64,7 +64,7 @@ const (
 )
 
 // accountPages are the addresses of the pages about the account of who looks at them.
-var accountPages = []string{"/account", "/sign-in", "/sign-in/callback", "/sign-up", "/reset-password"}
+var accountPages = []string{"/account", "/sign-in", "/sign-in/callback", "/sign-up", "/reset-password", "/authorize", "/device"}
 
 // changePassword is where password managers look for the page on which a password is changed:
 // https://w3c.github.io/webappsec-change-password-url/.

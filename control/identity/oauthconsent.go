@@ -155,7 +155,7 @@ func (o oauthConsent) decide(ctx context.Context, query string, approve bool) (w
 			code := rand.Text()
 			response.Set("code", code)
 			r.code.Expires = s.cfg.Now().Add(authorizationCodeLifetime)
-			_, err = signInFlows{s}.begin(tx, flow{id: code, kind: authorizationCodeFlow, organisation: r.client.organisation, account: c.account.id}, r.code)
+			_, err = signInFlows(o).begin(tx, flow{id: code, kind: authorizationCodeFlow, organisation: r.client.organisation, account: c.account.id}, r.code)
 		}
 		return wire.ConsentResult{Redirect: oauth.AppendQuery(r.code.RedirectURI, response)}, e, err
 	})
@@ -163,7 +163,7 @@ func (o oauthConsent) decide(ctx context.Context, query string, approve bool) (w
 
 // redeemCode implements the authorization code grant (RFC 6749 §4.1.3).
 func (o oauthConsent) redeemCode(tx *store.Tx, r *tokenRequest) (*wire.Session, error) {
-	s, flows := o.service, signInFlows{o.service}
+	s, flows := o.service, signInFlows(o)
 	var code authorizationCode
 	f, err := flows.load(tx, authorizationCodeFlow, r.form.Get("code"), "", &code, &r.entry)
 	switch {

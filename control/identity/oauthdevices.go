@@ -43,7 +43,7 @@ type oauthDevices struct{ service *Service }
 
 // begin answers a device authorization request.
 func (o oauthDevices) begin(tx *store.Tx, r *tokenRequest) (out oauth.DeviceResponse, err error) {
-	s, flows := o.service, signInFlows{o.service}
+	s, flows := o.service, signInFlows(o)
 	if err := r.client.checkGrantType(wire.GrantDeviceCode, r.entry); err != nil {
 		return out, err
 	}
@@ -73,7 +73,7 @@ func (o oauthDevices) begin(tx *store.Tx, r *tokenRequest) (out oauth.DeviceResp
 
 // redeem answers a device that polls the token endpoint.
 func (o oauthDevices) redeem(tx *store.Tx, r *tokenRequest) (*wire.Session, error) {
-	s, flows, deviceCode := o.service, signInFlows{o.service}, r.form.Get("device_code")
+	s, flows, deviceCode := o.service, signInFlows(o), r.form.Get("device_code")
 	var state deviceAuthorization
 	f, err := flows.load(tx, deviceCodeFlow, oauth.DeriveUserCode(deviceCode), "", &state, &r.entry)
 	now := s.cfg.Now()

@@ -32,13 +32,13 @@ type signedSignIns struct{ service *Service }
 
 func (o signedSignIns) register(api huma.API) {
 	huma.Register(api, operation("sign-in-with-assertion", http.MethodPost, "/v1/session/signed", "Sign in a user of an embedding application", needs{level: proven, secret: true}, 200, 400, 401),
-		func(ctx context.Context, in *body[wire.SignedSignIn]) (*body[*wire.Session], error) {
+		func(ctx context.Context, in *body[wire.SignedSignIn]) (*body[wire.SignInStep], error) {
 			var session *wire.Session
 			err := o.service.update(ctx, func(tx *store.Tx) (err error) {
 				session, err = o.redeem(tx, &tokenRequest{thumbprint: who(ctx).key.Thumbprint(), entry: entry{Event: "oauth.token"}}, in.Body.Assertion)
 				return err
 			})
-			return give(session, o.service.answer(ctx, err))
+			return give(wire.SignInStep{Session: session}, o.service.answer(ctx, err))
 		})
 }
 

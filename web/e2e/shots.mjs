@@ -201,11 +201,18 @@ export const shots = {
       callIdentity: {
         factors: [{ id: 'f1', kind: 'totp', name: '', created: ago(300), used: ago(2) }, { id: 'f2', kind: 'passkey', name: 'Safari · iPhone', host: 'meet.example.org', created: ago(90) }],
         recoveryCodes: 9, required: false, hasPassword: true,
+        approvals: [{ id: 'a1', name: 'Calendar Sync', created: ago(50), scope: 'profile meetings' }],
       },
       devices: [{ id: 'd1', name: 'Chrome · Linux', created: ago(300), seen: ago(0), current: true }, { id: 'd2', name: 'Safari · iPhone', created: ago(90), seen: ago(2), current: false },
         { id: 'd3', name: '', created: ago(900), seen: ago(600), current: false }],
     },
   }),
+  consent: {
+    ...account('/authorize#client_id=i_1', {
+      user: mio, answers: { callIdentity: { name: 'Calendar Sync', ownerEmail: 'ada@example.org', scopes: ['profile', 'meetings', 'messages:read'], redirectHost: 'calendar.example.com' } },
+    }),
+    act: (page) => page.waitForSelector('.consent-scopes'),
+  },
   changed: account('/sign-in', { changed: { known: ['example.org', '3F:'.repeat(32).slice(0, -1)], offered: ['example.org', 'A9:'.repeat(32).slice(0, -1)] } }),
   refused: { path: room, scene: { refuse: { join: 'room_full' } }, act: (page) => page.fill('#name', 'Ann').then(() => page.click('[data-action=join]')) },
 }

@@ -5,14 +5,14 @@ import type { Pin } from './e2ee/status';
 import { shareOrigin } from './sharing';
 
 /** The pages of the account, by their addresses. */
-export const accountPages = { '/account': 'mine', '/sign-in': 'sign-in', '/sign-up': 'sign-up', '/reset-password': 'reset' } as const;
+export const accountPages = { '/account': 'mine', '/sign-in': 'sign-in', '/sign-up': 'sign-up', '/reset-password': 'reset', '/authorize': 'consent', '/device': 'device' } as const;
 export type AccountPage = (typeof accountPages)[keyof typeof accountPages];
 
 export interface Route {
   room: string; // '' on the start page
   account: AccountPage | '';
   messages: boolean;
-  back: string; // where to go after signing in: '/', a meeting or the messages page
+  back: string; // where to go after signing in: '/', a meeting, the messages page or an OAuth page
   watch: boolean; // its broadcast, without a seat
   framed: boolean; // by another page
   when: When | null;
@@ -43,7 +43,7 @@ export function parseRoute(url: URL): Route {
     room: (match?.[2] ?? '').toLowerCase(),
     account: accountPages[url.pathname as keyof typeof accountPages] ?? '',
     messages: /^\/messages(\/[0-9a-f-]+)?$/.test(url.pathname),
-    back: /^\/(?:m\/[a-z0-9-]+|messages(?:\/[0-9a-f-]+)?)$/i.exec(query.get('to') ?? '')?.[0] ?? '/',
+    back: /^\/(?:m\/[a-z0-9-]+|authorize|device|messages(?:\/[0-9a-f-]+)?)$/i.exec(query.get('to') ?? '')?.[0] ?? '/',
     watch: match?.[1] === 'watch',
     framed: match?.[1] === 'embed',
     when: whenOf(query),

@@ -27,6 +27,9 @@ import (
 // Password is that of every account.
 const Password = "lamp violin thursday gravel"
 
+// OwnURL stands for the URL of the appliance in the configuration that Start takes.
+const OwnURL = "{url}"
+
 var claimCode = regexp.MustCompile(`([a-z2-7]{5}-){3}[a-z2-7]{5}`)
 
 // Lab is an appliance on loopback with its KMS and identity service.
@@ -70,7 +73,7 @@ func start(ctx context.Context, binary, domain, toml string) (_ *Lab, err error)
 		return nil, err
 	}
 	l.URL = "https://" + listener.Addr().String()
-	toml = fmt.Sprintf("[media]\nport = 0\n[server]\nlisten = %q\nadmin_listen = \"127.0.0.1:0\"\ndata_dir = %q\n%s", listener.Addr(), l.DataDir, toml)
+	toml = fmt.Sprintf("[media]\nport = 0\n[server]\nlisten = %q\nadmin_listen = \"127.0.0.1:0\"\ndata_dir = %q\n%s", listener.Addr(), l.DataDir, strings.ReplaceAll(toml, OwnURL, l.URL))
 	// The child services run as other users.
 	if err := errors.Join(listener.Close(), os.Chmod(l.root, 0o755), os.WriteFile(l.ConfigFile, []byte(toml), 0o644)); err != nil {
 		return nil, err

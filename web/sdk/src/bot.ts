@@ -30,6 +30,11 @@ function newLock(): Lock {
 
 /** Resolves to a connected client of a bot. It closes when the bot is deleted or its key is replaced. */
 export async function connectBot({ server, id, key, identityFingerprint }: BotOptions): Promise<MessagingClient> {
+  return connectInMemory(server, identityFingerprint, async (agent) => agent.signInWithKey(id, await importDevice(key)));
+}
+
+/** @internal */
+export async function connectInMemory(server: string, identityFingerprint: string | undefined, signIn: (agent: Agent) => Promise<void>): Promise<MessagingClient> {
   const { origin } = new URL(server);
   const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
   const vault = memory();
@@ -42,7 +47,7 @@ export async function connectBot({ server, id, key, identityFingerprint }: BotOp
     },
   });
   await agent.start();
-  await agent.signInWithKey(id, await importDevice(key));
+  await signIn(agent);
   client = await startClient(origin, agent, vault, newLock());
   return client;
 }

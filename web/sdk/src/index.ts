@@ -13,6 +13,8 @@ export { Meeting, join } from './meeting';
 export type { Connection, Events, JoinOptions, Picture } from './meeting';
 export { connectBot } from './bot';
 export type { BotOptions } from './bot';
+export { connectSignedUser } from './signed';
+export type { SignedUserOptions } from './signed';
 export { isBot } from '../../src/account/identity';
 export { connectMessaging } from './messaging';
 export type { MessagingOptions } from './messaging';

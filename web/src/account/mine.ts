@@ -7,6 +7,7 @@ import type { Key, Text } from '../i18n';
 import { h } from '../ui/dom';
 import { icon } from '../ui/icons';
 import { avatar, problemBox } from '../ui/parts';
+import { applicationList, isApplicationDevice } from './applications';
 import { factorsSection } from './factorsection';
 import { field, form } from './form';
 import type { SignedIn } from './identity';
@@ -21,11 +22,13 @@ export function mine(app: App): Page {
   const out = h('button', { class: 'button', type: 'button', data: { action: 'sign-out' }, on: { click: () => void signOut() } }, t('account.signOut'));
   const head = h('header', { class: 'mine-head' }, avatar(user.name), h('div', {}, h('h1', {}, raw(user.name)), h('p', { class: 'help' }, raw(user.email))), out);
   const devices = deviceList(app);
-  const password = passwordForm(app, devices.load);
-  const element = h('div', { class: 'mine' }, head, singleSignOnSection(account, user.email, password), devices.element,
+  const applications = applicationList(app);
+  const load = async (): Promise<void> => { await Promise.all([devices.load(), applications.load()]); };
+  const password = passwordForm(app, load);
+  const element = h('div', { class: 'mine' }, head, singleSignOnSection(account, user.email, password), devices.element, applications.element,
     user.roles.includes('admin') ? inviteForm(app) : null, nameForm(app, head), password,
-    section('factor.title', factorsSection(account, () => void devices.load())));
-  return { title: 'account.title', element, shown: () => void devices.load() };
+    section('factor.title', factorsSection(account, () => void load())));
+  return { title: 'account.title', element, shown: () => void load() };
 }
 
 const section = (title: Key, ...body: HTMLElement[]) => h('section', { class: 'card stack' }, h('h2', {}, t(title)), ...body);
@@ -44,7 +47,7 @@ function deviceList(app: App): { element: HTMLElement; load(): Promise<void> } {
     const devices = await app.account.do.devices();
     // This one first, then the latest.
     const order = (a: SignedIn, b: SignedIn) => Number(b.current) - Number(a.current) || b.seen.localeCompare(a.seen);
-    list.replaceChildren(...[...devices].sort(order).map(row));
+    list.replaceChildren(...devices.filter((d) => !isApplicationDevice(d.id)).sort(order).map(row));
   });
   const end = (d: SignedIn) => attempt(async () => {
     await app.account.do.signOutDevice(d.id);

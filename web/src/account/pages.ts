@@ -8,6 +8,7 @@ import { h } from '../ui/dom';
 import { icon } from '../ui/icons';
 import { pageHead } from '../ui/parts';
 import type { View } from '../ui/view';
+import { consentPage, devicePage, signInForConsent } from './consent';
 import { corner } from './corner';
 import { mine } from './mine';
 import { resetPage, signInPage, signUpPage } from './enter';
@@ -20,19 +21,27 @@ export function accountView(app: App): View {
   const element = h('div', { class: 'page account' }, pageHead(app, corner(app)), body);
   const { store } = app.account;
   let drawn = '';
+  let drawnFragment = '';
 
   const draw = () => {
     const { service, user, changed } = store.get();
     const { page } = app.state;
-    const now = changed ? 'changed' : user ? 'mine' : service === 'unknown' ? '' : service === 'none' ? 'none' : page === 'mine' ? 'sign-in' : page;
+    const isConsent = page === 'consent' || page === 'device';
+    const now = changed ? 'changed' : user ? (isConsent ? page : 'mine') : service === 'unknown' ? '' : service === 'none' ? 'none' : page === 'mine' ? 'sign-in' : page;
+    if (now === 'consent' || now === 'device') {
+      if (!user) return signInForConsent(app);
+      if (drawnFragment !== location.hash) drawn = ''; // another request
+    }
     if (now === drawn) return;
     const before = drawn;
     drawn = now;
     if (now === 'mine' && page !== 'mine' && before !== '') return app.signedIn();
     if (now === '') return;
     const shown = now === 'changed' ? changedPage(app) : now === 'none' ? nonePage() : now === 'mine' ? mine(app)
+      : now === 'consent' ? consentPage(app) : now === 'device' ? devicePage(app)
       : now === 'sign-up' ? signUpPage(app) : now === 'reset' ? resetPage(app) : signInPage(app);
     document.title = `${t(shown.title)} · ${t('app.name')}`;
+    drawnFragment = location.hash;
     body.replaceChildren(shown.element);
     shown.shown?.();
   };

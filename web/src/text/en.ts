@@ -1,10 +1,12 @@
 // English interface text. This table defines the keys that every language must provide.
 
 import { factorsEn } from './factors';
+import { oauthEn } from './oauth';
 import { ssoEn } from './sso';
 
 export const en = {
   ...factorsEn,
+  ...oauthEn,
   ...ssoEn,
   'app.name': 'Sotto',
   'app.tagline': 'Video meetings on your own server.',

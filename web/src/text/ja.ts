@@ -2,10 +2,12 @@
 
 import type { Key } from './en';
 import { factorsJa } from './factors';
+import { oauthJa } from './oauth';
 import { ssoJa } from './sso';
 
 export const ja: Record<Key, string> = {
   ...factorsJa,
+  ...oauthJa,
   ...ssoJa,
   'app.name': 'Sotto',
   'app.tagline': 'ビデオ会議を、\n自分のサーバーで。',
