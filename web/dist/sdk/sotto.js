@@ -12437,19 +12437,29 @@ function Ey() {
 	};
 }
 async function Dy({ server: e, id: t, key: n, identityFingerprint: r }) {
-	let { origin: i } = new URL(e), a = (e, t) => fetch(i + String(e), t), o = Xg();
-	r && await wy(o, a, r);
-	let s = null, c = new Lg({
-		origin: i,
-		vault: o,
+	return Oy(e, r, async (e) => e.signInWithKey(t, await Er(n)));
+}
+async function Oy(e, t, n) {
+	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Xg();
+	t && await wy(a, i, t);
+	let o = null, s = new Lg({
+		origin: r,
+		vault: a,
 		deviceName: "",
-		fetch: a,
+		fetch: i,
 		alone: Ey(),
 		tell: () => void 0,
 		changed({ user: e }) {
-			e || s?.close();
+			e || o?.close();
 		}
 	});
-	return await c.start(), await c.signInWithKey(t, await Er(n)), s = await Ty(i, c, o, Ey()), s;
+	return await s.start(), await n(s), o = await Ty(r, s, a, Ey()), o;
 }
-export { i as Failure, _g as Meeting, r as SottoRoom, Dy as connectBot, Cy as connectMessaging, ng as isBot, gg as join, Mv as locateMatches };
+// sdk/src/signed.ts
+function ky({ server: e, assertion: t, identityFingerprint: n }) {
+	return Oy(e, n, async (e) => {
+		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
+		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
+	});
+}
+export { i as Failure, _g as Meeting, r as SottoRoom, Dy as connectBot, Cy as connectMessaging, ky as connectSignedUser, ng as isBot, gg as join, Mv as locateMatches };
