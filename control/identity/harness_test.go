@@ -60,6 +60,7 @@ type rig struct {
 	shared bool // with other nodes
 
 	password password.Config
+	oauth    http.Handler // set by eachWithOAuth
 }
 
 func start(t *testing.T, database string) *rig {

@@ -27,6 +27,8 @@ type lockouts interface {
 	// record counts an attempt and reports whether it is allowed: during a lockout even the correct
 	// password is not. Concurrent attempts are serialized, so that none escapes the count.
 	record(ctx context.Context, subject string, correct bool) (allowed bool, err error)
+	// check reports whether an attempt is allowed, and leaves the count as it is.
+	check(ctx context.Context, subject string) (allowed bool, err error)
 }
 
 // newLockouts keeps the counts in the database if other instances share it. Otherwise each instance
@@ -82,6 +84,12 @@ func (l *memoryLockouts) record(_ context.Context, subject string, correct bool)
 	return true, nil
 }
 
+func (l *memoryLockouts) check(_ context.Context, subject string) (bool, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !l.now().Before(l.subjects[subject].LockedUntil), nil
+}
+
 // evictSubject removes the oldest of 50 arbitrary subjects.
 func (l *memoryLockouts) evictSubject() {
 	oldest, at, sampled := "", time.Time{}, 0
@@ -104,10 +112,23 @@ type sharedLockouts struct {
 	key   [32]byte // hides the subjects: a mistyped address may be a password
 }
 
-func (l *sharedLockouts) record(ctx context.Context, subject string, correct bool) (allowed bool, err error) {
+func (l *sharedLockouts) nameRow(subject string) string {
 	mac := hmac.New(sha256.New, l.key[:])
 	mac.Write([]byte(subject))
-	name := "lockout/" + hex.EncodeToString(mac.Sum(nil)[:16])
+	return "lockout/" + hex.EncodeToString(mac.Sum(nil)[:16])
+}
+
+func (l *sharedLockouts) check(ctx context.Context, subject string) (bool, error) {
+	var state failures
+	err := l.store.View(ctx, func(tx *store.Tx) error {
+		_, err := sharedstate.Get(tx, l.nameRow(subject), l.now(), &state)
+		return err
+	})
+	return err == nil && !l.now().Before(state.LockedUntil), err
+}
+
+func (l *sharedLockouts) record(ctx context.Context, subject string, correct bool) (allowed bool, err error) {
+	name := l.nameRow(subject)
 	// A client that disconnects must not escape the count.
 	err = l.store.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
 		now := l.now()

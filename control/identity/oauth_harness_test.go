@@ -37,6 +37,7 @@ func eachWithOAuth(t *testing.T, test func(r *rig, alice device)) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = r.Close() })
+		r.oauth = identity.WithOAuth(r.Service, r.Service)
 		test(r, r.first())
 	})
 }
@@ -91,7 +92,7 @@ func (a oauthApp) post(path string, pairs ...string) (reply oauthReply) {
 		}
 		request.Header.Set(dpop.Header, proof)
 	}
-	identity.WithOAuth(a.r.Service, a.r.Service).ServeHTTP(response, request)
+	a.r.oauth.ServeHTTP(response, request)
 	if err := json.Unmarshal(response.Body.Bytes(), &reply); err != nil || (reply.Error == "") != (response.Code == http.StatusOK) {
 		a.r.Fatalf("%d %s", response.Code, response.Body)
 	}

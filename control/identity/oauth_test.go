@@ -162,9 +162,26 @@ func TestDeviceAuthorization(t *testing.T) {
 		r.expectOAuthRefusal(poll(app, late.DeviceCode), oauth.ExpiredToken, "expired")
 		r.refused(decide(late.UserCode, true), 404, wire.CodeUserCode)
 		for range 10 {
+			_ = decide(app.post(oauth.DevicePath).UserCode, false) // a valid code does not clear the count
 			_ = decide("AAAA-AAAA", true)
 		}
 		r.refused(decide(app.post(oauth.DevicePath).UserCode, true), 429, "rate_limited")
+	})
+}
+
+func TestDeviceAuthorizationRate(t *testing.T) {
+	eachWithOAuth(t, func(r *rig, alice device) {
+		app := r.registerApp(alice, wire.GrantDeviceCode, "profile")
+		for range 100 {
+			if got := app.post(oauth.DevicePath); got.UserCode == "" {
+				r.Fatalf("within the burst: %+v", got)
+			}
+		}
+		r.expectOAuthRefusal(app.post(oauth.DevicePath), oauth.SlowDown, "too many")
+		r.clock.advance(time.Second)
+		if got := app.post(oauth.DevicePath); got.UserCode == "" {
+			r.Errorf("a second later: %+v", got)
+		}
 	})
 }
 

@@ -19,6 +19,11 @@ const (
 	deviceCodeFlow     = "oauth device"
 	deviceCodeLifetime = 10 * time.Minute
 	pollInterval       = 5 * time.Second
+
+	// At this rate the device codes of an instance stay far below maxAnonymousFlows, so that a
+	// flood of them evicts no sign-in.
+	deviceCodesPerSecond = 10
+	deviceCodeBurst      = 100
 )
 
 // States of a device authorization.
@@ -111,14 +116,20 @@ func (o oauthDevices) loadPending(tx *store.Tx, c *caller, typed string) (f flow
 	return f, state, err
 }
 
-// checkGuess locks an account out of user codes after several wrong ones (RFC 8628 §5.1).
+// checkGuess locks an account out of user codes after several wrong ones (RFC 8628 §5.1). A valid
+// code does not clear the count, because anyone can request one.
 func (o oauthDevices) checkGuess(ctx context.Context, typed string) error {
 	s, c := o.service, who(ctx)
 	err := s.cfg.Store.View(ctx, func(tx *store.Tx) error { _, _, err := o.loadPending(tx, c, typed); return err })
 	if err != nil && !errors.As(err, new(*refusal)) {
 		return s.answer(ctx, err)
 	}
-	if allowed, lockErr := s.lockouts.record(ctx, "user code "+c.account.id, err == nil); lockErr != nil {
+	subject := "user code " + c.account.id
+	allowed, lockErr := s.lockouts.check(ctx, subject)
+	if err != nil && lockErr == nil {
+		allowed, lockErr = s.lockouts.record(ctx, subject, false)
+	}
+	if lockErr != nil {
 		err = lockErr
 	} else if !allowed {
 		err = refuse(c.entry("oauth.consent", c.account.organisation, ""), CauseLocked,

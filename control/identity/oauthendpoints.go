@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"golang.org/x/time/rate"
+
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/control/identity/oauth"
@@ -25,13 +27,19 @@ func WithOAuth(s *Service, next http.Handler) http.Handler {
 		return next
 	}
 	o, mux := oauthEndpoints{s}, http.NewServeMux()
+	deviceCodes := rate.NewLimiter(deviceCodesPerSecond, deviceCodeBurst)
 	mux.Handle("/", next)
 	mux.HandleFunc("GET "+oauth.AuthorizePath, o.redirectToConsent)
 	mux.Handle(oauth.MetadataPath, allowAnyOrigin(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		writeOAuthJSON(w, http.StatusOK, oauth.NewMetadata(s.cfg.OAuthIssuer))
 	})))
 	mux.Handle(oauth.TokenPath, o.serveForm("oauth.token", o.issueTokens))
-	mux.Handle(oauth.DevicePath, o.serveForm("oauth.device", o.authorizeDevice))
+	mux.Handle(oauth.DevicePath, o.serveForm("oauth.device", func(r *http.Request, request *tokenRequest) (any, error) {
+		if !deviceCodes.AllowN(s.cfg.Now(), 1) {
+			return nil, refuseOAuth(request.entry, oauth.SlowDown, "too many device authorizations; try again in a few seconds")
+		}
+		return o.authorizeDevice(r, request)
+	}))
 	mux.Handle(oauth.RevocationPath, o.serveForm("oauth.revoke", o.revokeToken))
 	for _, path := range []string{"/v1/me", "/v1/directory", "/v1/directory/lookup"} {
 		mux.Handle(path, allowAnyOrigin(next))
