@@ -103,7 +103,7 @@ func TestRelay(t *testing.T) {
 	asked, err := os.ReadFile(log)
 	want := ""
 	for _, engine := range []string{"batch", "auto"} {
-		want += "bench turn -engine " + engine + " -beside coturn -runs 3 -families ipv4 -orders interleaved,bursts -sizes 1200 -frames 0 -duration 1s -json\n"
+		want += "bench turn -engine " + engine + " -beside coturn -runs 3 -families ipv4 -orders interleaved -sizes 1200 -frames 0 -duration 1s -json\n"
 	}
 	if err != nil || string(asked) != want {
 		t.Errorf("%q, %v", asked, err)

@@ -62,7 +62,8 @@ func (t *table) pageMedia(p *report.Page) {
 		"CPU is user and system time of the server's process from /proc. Over loopback, a sender's system time includes the receiver's network stack, "+
 			"for every server alike. Error bars and small numbers show the minimum and maximum of the runs; × is Sotto's value divided by the other server's.",
 		"Sotto runs with all features enabled: transport-wide feedback, RTX, history, layers, pacer, metrics. The other servers use the features that they negotiate. "+
-			"Plain pion has pion's default interceptors and a socket for each connection, bare pion none and one socket; Janus has event_loops=2 and ICE-lite.")
+			"Plain pion has pion's default interceptors and a socket for each connection, bare pion none and one socket; Janus has event_loops=2 and ICE-lite.",
+		"In the load with E2EE and a standby, the earlier release carries the same media without either.")
 }
 
 // scenariosWith are those that have a row of that name.

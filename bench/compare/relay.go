@@ -43,7 +43,7 @@ func (t *table) relayBy(ctx context.Context, progress io.Writer, engine string) 
 	var out, errs bytes.Buffer
 	begin := time.Now()
 	c := exec.CommandContext(ctx, t.sotto, "bench", "turn", "-engine", engine, "-beside", turn.Coturn, "-runs", fmt.Sprint(relayRuns), "-families", "ipv4",
-		"-orders", turn.Interleaved+","+turn.Bursts, "-sizes", "1200", "-frames", "0", "-duration", fmt.Sprintf("%ds", min(t.seconds, relaySeconds)), "-json")
+		"-orders", turn.Interleaved, "-sizes", "1200", "-frames", "0", "-duration", fmt.Sprintf("%ds", min(t.seconds, relaySeconds)), "-json")
 	c.Stdout, c.Stderr = &out, &errs
 	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) } // it stops its servers
 	if err := c.Run(); err != nil {

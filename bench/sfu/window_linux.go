@@ -89,7 +89,11 @@ func (r *run) window(ctx context.Context, result *Result, profile bool) (err err
 	for _, v := range r.present() {
 		v.measure(false)
 	}
-	if err := r.pause(ctx, grace); err != nil { // media goes on, so that the last packets of the window can be repaired too
+	repairTime := grace
+	if !r.load.lines {
+		repairTime /= 4 // there is no delay on the way
+	}
+	if err := r.pause(ctx, repairTime); err != nil { // media goes on, so that the last packets of the window can be repaired too
 		return err
 	}
 	var lost uint64

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"os/exec"
 	"strings"
 )
@@ -25,7 +24,8 @@ func NewNeighbor() (*Machine, error) {
 	const link, gateway = "bench2", "198.18.255.1"
 	_ = runIP("link del " + link) // the kernel removes the link of an earlier neighbor with a delay
 	err = errors.Join(
-		m.IP(fmt.Sprintf("link add eth0 type veth peer name %s netns %d", link, os.Getpid())),
+		// The process ID cannot name this namespace: the main thread may be the machine's.
+		runIP(fmt.Sprintf("link add %s type veth peer name eth0 netns %d", link, m.TID())),
 		runIP("addr add "+gateway+"/24 dev "+link),
 		runIP("link set "+link+" up"),
 		m.IP("addr add "+NeighborAddress.String()+"/24 dev eth0"),
