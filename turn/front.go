@@ -328,6 +328,7 @@ func (s *Server) check(m *stun.Message, raw []byte, r *request, held *allocation
 			return codeBadRequest, nil // RFC 8656 §12.2
 		}
 		r.channel = binary.BigEndian.Uint16(number)
+		s.keeper.awaitAdmissions()
 	}
 	r.peers = addresses
 	return s.checkPeers(r, held), nil

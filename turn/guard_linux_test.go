@@ -4,7 +4,9 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/pion/stun/v4"
@@ -31,6 +33,32 @@ func (d *doorman) Admit(client, server netip.AddrPort) error {
 
 func (d *doorman) Forget(client, server netip.AddrPort) error {
 	return d.tell("forget", client, server)
+}
+
+// slowGuard takes long to admit a client.
+type slowGuard struct {
+	doorman
+	admitted atomic.Bool
+}
+
+func (g *slowGuard) Admit(_, _ netip.AddrPort) error {
+	<-time.After(200 * time.Millisecond)
+	g.admitted.Store(true)
+	return nil
+}
+
+// The guard would drop the first ChannelData of a client that it does not know yet.
+func TestChannelBindWaitsForTheGuard(t *testing.T) {
+	g := &slowGuard{}
+	s := serve(t, func(c *turn.Config) { c.Guard = g })
+	cl := dial(t, s.udp, name)
+	cl.allocate()
+	if _, code := cl.ask(stun.MethodChannelBind, channelNumber(0x4001), peer(echo(t, loopback4))); code != 0 {
+		t.Fatal(code)
+	}
+	if !g.admitted.Load() {
+		t.Error("the channel was confirmed before the guard knew the client")
+	}
 }
 
 // A guard hears of a client once, however many allocations he has, and where he goes.

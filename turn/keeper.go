@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/turn/relay"
@@ -49,6 +50,8 @@ type keeper struct {
 
 	work     sync.Mutex // held while the offloader is at work; before any allocation's
 	sessions map[session]int
+
+	admissions atomic.Int64 // queued or under way
 
 	mu      sync.Mutex // after any allocation's
 	queue   []wish     // as many as there are channels, and sockets to close
@@ -122,6 +125,9 @@ func (k *keeper) tell(w wish) {
 	k.mu.Lock()
 	late := k.idle || k.stopped
 	if !late {
+		if w.more > 0 {
+			k.admissions.Add(1)
+		}
 		k.queue = append(k.queue, w)
 	}
 	k.mu.Unlock()
@@ -157,7 +163,19 @@ func (k *keeper) begin() {
 			_ = w.socket.Close() // no flow leads there any more, so anybody may have the address
 		default:
 			k.admit(w.session, w.more)
+			if w.more > 0 {
+				k.admissions.Add(-1)
+			}
 		}
+	}
+}
+
+// awaitAdmissions returns when the guard knows every client that has an allocation. It drops the
+// ChannelData of others, so a channel must not be confirmed before that.
+func (k *keeper) awaitAdmissions() {
+	if k.admissions.Load() > 0 {
+		k.begin()
+		k.work.Unlock()
 	}
 }
 
