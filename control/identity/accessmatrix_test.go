@@ -17,6 +17,7 @@ import (
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
 
 // The roles that may use an operation on the objects of another user.
@@ -294,6 +295,7 @@ func listAdministrativeOperations(r *rig) map[string]string {
 // AD5: every administrative operation is allowed or refused by role, and each change and each refusal
 // for lack of a role leaves an audit record that names the actor.
 func TestAccessMatrix(t *testing.T) {
+	suite.Require(t, suite.Identity)
 	t.Parallel()
 	methods := listAdministrativeOperations(start(t, storetest.SQLite.Fresh(t)))
 	for operation := range methods {

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/store/storetest"
+	"github.com/sotto-edge/sotto/internal/suite"
 	"github.com/sotto-edge/sotto/internal/token"
 )
 
@@ -76,6 +77,7 @@ func seedOrganisation(t testing.TB, engine storetest.Engine, accounts, groups, r
 }
 
 func TestListsPageAndSearch(t *testing.T) {
+	suite.Require(t, suite.Identity)
 	storetest.Each(t, func(t *testing.T, engine storetest.Engine) {
 		list := seedOrganisation(t, engine, 5100, 12, 81_000)
 		for path, want := range map[string]int{

@@ -21,6 +21,7 @@ import (
 	identitywire "github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/client/messaginglab"
 	"github.com/sotto-edge/sotto/internal/control/adminops"
+	"github.com/sotto-edge/sotto/internal/suite"
 )
 
 const (
@@ -70,6 +71,7 @@ func signUpForeignAdmin(t *testing.T, lab *messaginglab.Lab) (account *identity.
 
 // AD4: the admin API refuses accounts that do not run the appliance, and reports a failing backup.
 func TestAdminRefusalsAndAlerts(t *testing.T) {
+	suite.Require(t, suite.Identity)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	check(t, os.WriteFile(file, nil, 0o600))
