@@ -52,6 +52,14 @@ type StoredRecording struct {
 	Video      RecordingVideoState `json:"video"`
 	Parts      []RecordingPart     `json:"parts,omitempty" nullable:"false" doc:"A takeover or an in-place upgrade begins a new part."`
 	Owner      string              `json:"owner,omitempty" doc:"ID of the account that started it, if any."`
+
+	EncryptedVideo EncryptedVideoState `json:"encryptedVideo,omitzero" doc:"The video that the recording connector makes for the owner. The admin API does not serve it."`
+}
+
+// EncryptedVideoState is the state of the video that a recording's owner plays in the web client.
+type EncryptedVideoState struct {
+	State  string `json:"state" enum:"recording,preparing,ready,failed"`
+	Reason string `json:"reason,omitempty" doc:"Why it is delayed, incomplete or has failed."`
 }
 
 // RecordingVideoState is the state of a recording's MP4 file.

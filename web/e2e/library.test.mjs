@@ -104,6 +104,7 @@ test('the host plays the recording on a second device, and another account canno
   await openList(ann)
   await see(ann, `${row} strong`, title)
   await until('the video is ready', async () => ([entry] = await listEntries(ann))[0].state === 'ready', 300_000)
+  assert.match(sotto('recording', 'list').stdout, /encrypted, ready/)
   await playAndSeek(ann)
 
   assert.deepEqual(await listEntries(ben), [])

@@ -50,6 +50,7 @@ const en = {
   'library.note.missing_media': 'Some audio or video could not be decrypted and is missing.',
   'library.note.missing_people': 'Some audio or video of these participants is missing: {names}',
   'library.note.part_returned': 'The video lacks a part that is available again. The owner can choose Try again to add it.',
+  'library.note.completing': 'This video lacks a part that is available again. A new video that includes it is being prepared.',
   'library.note.no_names': 'The video shows no names.',
 };
 
@@ -101,6 +102,7 @@ const ja: typeof en = {
   'library.note.missing_media': '復号できなかった一部の音声や映像は含まれていません。',
   'library.note.missing_people': '次の参加者の音声や映像が一部欠けています：{names}',
   'library.note.part_returned': 'この動画に欠けている部分の録画データが復旧しました。所有者が再試行すると、動画に追加されます。',
+  'library.note.completing': '欠けていた部分の録画データが復旧しました。その部分を含む動画を準備しています。',
   'library.note.no_names': 'この動画には参加者の名前が表示されません。',
 };
 

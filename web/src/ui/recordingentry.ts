@@ -37,7 +37,8 @@ function explain({ state, reason, notes = [] }: Entry): string {
   if (state !== 'ready') return t(`library.reason.${reasons.find((known) => known === reason) ?? 'error'}`);
   const names = notes.flatMap((note) => /^missing_media:(.+)$/s.exec(note)?.[1] ?? []);
   return [
-    reason === 'no_connector_key' ? t('library.note.part_returned') : notes.includes('missing_part') && t('recordings.incomplete'),
+    reason === 'no_connector_key' ? t('library.note.part_returned')
+      : reason === 'completing' ? t('library.note.completing') : notes.includes('missing_part') && t('recordings.incomplete'),
     notes.includes('no_names') && t('library.note.no_names'),
     names.length > 0 ? t('library.note.missing_people', { names: new Intl.ListFormat(language()).format(names) }) : notes.includes('missing_media') && t('library.note.missing_media'),
   ].filter(Boolean).join(' ');

@@ -33,9 +33,12 @@ func (v recordingList) Run(c *ctl.Client) error {
 	return c.Call(http.MethodGet, "/recordings?"+query.Encode(), nil, &out, func(w io.Writer) {
 		fmt.Fprintln(w, "ID\tROOM\tSTARTED\tDURATION\tBYTES\tVIDEO")
 		for _, r := range out.Recordings {
-			video := r.Video.State
-			if r.Video.Reason != "" {
-				video += " (" + r.Video.Reason + ")"
+			video, reason := r.Video.State, r.Video.Reason
+			if e := r.EncryptedVideo; e.State != "" {
+				video, reason = "encrypted, "+e.State, e.Reason
+			}
+			if reason != "" {
+				video += " (" + reason + ")"
 			}
 			fmt.Fprintf(w, "%s\t%s\t%s\t%v\t%d\t%s\n", r.ID, r.Room, r.Started.Local().Format(time.DateTime), time.Duration(r.Seconds)*time.Second, r.Bytes, video)
 		}
@@ -63,7 +66,7 @@ type recordingDownload struct {
 // noVideoReasons explains admin.RecordingVideoState.Reason.
 var noVideoReasons = map[string]string{
 	"running":   "the recording is still running",
-	"encrypted": "the recording is end-to-end encrypted, and only `sotto recording export` decrypts it",
+	"encrypted": "the recording is end-to-end encrypted, and only its owner or `sotto recording export` decrypts it",
 	"empty":     "the recording has no playable audio or video",
 	"no_ffmpeg": "the server lacks ffmpeg 5.1 or later with an H.264 encoder",
 	"no_space":  "the server has too little space for it (recording.max_bytes)",
@@ -90,9 +93,9 @@ func (v recordingDownload) Run(c *ctl.Client) error {
 		case r.Video.State == "ready":
 			format, extension = admin.RecordingVideo, ".mp4"
 		case v.File != "":
-			return fmt.Errorf("ctl: there is no video: %s; -tracks downloads the tracks", reason)
+			return fmt.Errorf("ctl: there is no video to download: %s; --tracks downloads the tracks", reason)
 		default:
-			fmt.Fprintf(c.Stderr, "There is no video: %s. Downloading the tracks.\n", reason)
+			fmt.Fprintf(c.Stderr, "There is no video to download: %s. Downloading the tracks.\n", reason)
 		}
 	}
 	if r.Encrypted && format == admin.RecordingVideo {

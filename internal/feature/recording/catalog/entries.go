@@ -145,13 +145,14 @@ func FindEntry(tx *store.Tx, recording string) (Entry, error) {
 	return first(store.All(tx, findEntry, []any{recording}, scanEntry))
 }
 
-// FindEntries reports for the recording of each directory whether it has an entry.
-func FindEntries(tx *store.Tx, dirs []Directory) (map[string]bool, error) {
-	found := map[string]bool{}
+// FindEntries returns the entries of the directories' recordings, by recording. The entry of a
+// recording that has none is zero.
+func FindEntries(tx *store.Tx, dirs []Directory) (map[string]Entry, error) {
+	found := map[string]Entry{}
 	for _, d := range dirs {
 		if _, asked := found[d.Recording]; !asked && d.Owner != "" {
-			_, err := FindEntry(tx, d.Recording)
-			if found[d.Recording] = err == nil; ignoreMissing(err) != nil {
+			e, err := FindEntry(tx, d.Recording)
+			if found[d.Recording] = e; ignoreMissing(err) != nil {
 				return nil, err
 			}
 		}

@@ -10,11 +10,14 @@ import (
 // missingPartInterval is the time between searches for a part that a rendering lacked.
 const missingPartInterval = time.Minute
 
+// ReasonCompleting marks a video that is being made again, because a missing part has returned.
+const ReasonCompleting = "completing"
+
 var (
 	listDue       = Domain.Query(selectEntries + `due > 0 AND due <= ? ORDER BY due LIMIT 1000`)
 	acquireLease  = Domain.Query(`UPDATE rec_entry SET lease = ?, due = ?, state = CASE WHEN state = 'recording' THEN 'preparing' ELSE state END WHERE id = ? AND due > 0 AND due <= ?`)
 	renewLease    = Domain.Query(`UPDATE rec_entry SET due = ? WHERE id = ? AND lease = ?`)
-	markRendering = Domain.Query(`UPDATE rec_entry SET state = CASE WHEN state = 'ready' THEN state ELSE 'preparing' END, reason = '' WHERE id = ? AND lease = ?`)
+	markRendering = Domain.Query(`UPDATE rec_entry SET state = CASE WHEN state = 'ready' THEN state ELSE 'preparing' END, reason = CASE WHEN state = 'ready' THEN ? ELSE '' END WHERE id = ? AND lease = ?`)
 	releaseLease  = Domain.Query(`UPDATE rec_entry SET lease = '', due = ?, reason = CASE WHEN state IN ('preparing', 'ready') THEN ? ELSE reason END WHERE id = ? AND lease = ?`)
 	storeResult   = Domain.Query(`UPDATE rec_entry SET lease = '', due = ?, state = ?, reason = ?, notes = ?, duration = ?, video = ?, bytes = ?, parts = ? WHERE id = ? AND lease = ?`)
 	dropVideos    = Domain.Query(`UPDATE rec_directory SET deleted = 1, owner = '' WHERE recording = ? AND state = 'video' AND id <> ?`)
@@ -45,7 +48,7 @@ func (l Lease) Renew(tx *store.Tx, until time.Time) error {
 
 // MarkRendering replaces a failure or a reason for waiting, because the video is being made.
 func (l Lease) MarkRendering(tx *store.Tx) error {
-	_, err := tx.Exec(markRendering, l.Entry, l.ID)
+	_, err := tx.Exec(markRendering, ReasonCompleting, l.Entry, l.ID)
 	return err
 }
 

@@ -169,20 +169,12 @@ func (a accountAPI) list(c call, in entryQuery) (any, error) {
 }
 
 func (a accountAPI) describeEntry(ctx context.Context, tx *store.Tx, e catalog.Entry, account string) (v entryView, err error) {
+	if e, err = a.resolveState(tx, e); err != nil {
+		return v, err
+	}
 	v = entryView{
 		ID: e.ID, Owner: e.Owner, Author: e.Author, Created: e.Created, Details: sealedDetails{e.KeyURI, e.Sealed},
 		State: e.State, Reason: e.Reason, Notes: e.Notes, Seconds: e.Duration.Seconds(), Bytes: e.Bytes,
-	}
-	all, err := catalog.GetRecording(tx, e.Recording)
-	if err != nil {
-		return v, err
-	}
-	if missing := a.findMissingFiles(e, all); missing != "" {
-		v.State, v.Reason, v.Notes = catalog.StateFailed, missing, nil
-	} else if e.State == catalog.StateRecording && !all.IsRunning(time.Now()) {
-		if v.State = catalog.StatePreparing; a.cfg.Renderer == nil {
-			v.Reason = reasonWaiting
-		}
 	}
 	if e.Owner != account { // a room's ID admits to its meetings
 		return v, nil

@@ -306,12 +306,29 @@ func TestRenderingStates(t *testing.T) {
 		a.down = false
 		must.Succeed(t, os.RemoveAll(a.storage.locate(formatID(1))))
 		a.record(1, time.Minute, record.Manifest{State: record.StateInterrupted})
+		c.duringRender = func() { a.expectEntry("ann", "ready completing missing_part") }
 		a.work()
 		a.expectEntry("ann", "ready")
 		b.expectVideo("ann", "kmedia1 kmedia2 ")
 		b.send(http.MethodGet, entryPath+"/video", ticket, "", http.StatusConflict)
 		b.work()
 		b.expectDirectories(1) // the incomplete video is gone
+	})
+}
+
+func TestReturnedPartIsNotCalledUnreachable(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		c, a, b := newTestCluster(t, e, nil)
+		a.recordEntry(time.Second, record.Manifest{})
+		c.renderErr = ErrRendererUnavailable
+		a.work()
+		a.down = true
+		b.work()
+		b.expectEntry("ann", "preparing part_unreachable")
+
+		a.down, c.renderErr, c.duringRender = false, nil, func() { b.expectEntry("ann", "preparing") }
+		b.work()
+		b.expectEntry("ann", "ready")
 	})
 }
 
@@ -326,6 +343,9 @@ func TestRenderingFailures(t *testing.T) {
 			c.renderErr = step.err
 			a.work()
 			a.expectEntry("ann", step.want)
+			if v := must.Get(b.ListRecordings(t.Context(), nil))(t)[0].EncryptedVideo; v.State+" "+v.Reason != step.want {
+				t.Errorf("the operator sees %+v, want %s", v, step.want)
+			}
 		}
 
 		b.record(2, 0, record.Manifest{Continues: &record.Continuation{ID: formatID(1)}}) // on a node that was away
@@ -508,7 +528,7 @@ func TestIncompleteVideoAsksForTheKey(t *testing.T) {
 		b.record(2, 0, record.Manifest{Continues: &record.Continuation{ID: formatID(1)}}) // copied back after a restore
 		c.renderErr = ErrRendererUnavailable
 		b.work()
-		a.expectEntry("ann", "ready missing_part")
+		a.expectEntry("ann", "ready completing missing_part")
 		c.renderErr = ErrNoConnectorKey
 		b.work()
 		a.expectEntry("ann", "ready no_connector_key missing_part")

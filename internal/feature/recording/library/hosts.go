@@ -150,7 +150,7 @@ func (h hostAPI) authorize(r *http.Request, c chain, hosts map[string]token.Clai
 	if view.Owned = c[0].owner != "" && c[0].owner == h.getAccount(r); view.Owned {
 		actor, from = c[0].owner, getSignIn(r.Context())
 	}
-	if c[0].hasEntry || !isHost && !view.Owned {
+	if c[0].encryptedVideo.State != "" || !isHost && !view.Owned {
 		return hostRecording{}, false
 	}
 	view.StoredRecording = c.describe()

@@ -174,10 +174,10 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 		parts = append(parts, slices.DeleteFunc(others, func(p Part) bool { return !validID.MatchString(p.ID) })...)
 	}
 	var registered []catalog.Directory
-	var withEntry map[string]bool
+	var videos map[string]admin.EncryptedVideoState
 	if err := l.view(ctx, func(tx *store.Tx) (err error) {
 		if registered, err = catalog.ListDirectories(tx, rooms); err == nil {
-			withEntry, err = catalog.FindEntries(tx, registered)
+			videos, err = l.findEncryptedVideos(tx, registered)
 		}
 		return err
 	}); err != nil {
@@ -194,7 +194,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	}
 	for i := range parts {
 		d := byID[parts[i].ID]
-		parts[i].owner, parts[i].hasEntry = d.Owner, withEntry[d.Recording]
+		parts[i].owner, parts[i].encryptedVideo = d.Owner, videos[d.Recording]
 	}
 	return slices.DeleteFunc(parts, func(p Part) bool { return byID[p.ID].Deleted }), err
 }
@@ -251,7 +251,7 @@ func (c chain) describe() admin.StoredRecording {
 		ID: first.ID, Room: first.Room, Started: first.Started, Running: last.Running, Encrypted: c.isEncrypted(),
 		Seconds:    max(0, last.Started.Sub(first.Started)+last.Duration).Seconds(),
 		Incomplete: first.Continues != "" || last.Moved,
-		Video:      admin.RecordingVideoState(video), Owner: first.owner,
+		Video:      admin.RecordingVideoState(video), EncryptedVideo: first.encryptedVideo, Owner: first.owner,
 	}
 	for _, p := range c {
 		part := admin.RecordingPart{ID: p.ID, Node: p.Node}

@@ -11,8 +11,8 @@ import (
 
 // findMissingFiles returns the reason why an entry has lost its files, or "". It is not stored, so
 // the entry is whole again as soon as the files are copied back.
-func (a accountAPI) findMissingFiles(e catalog.Entry, all catalog.Recording) string {
-	hasCopy := func(d catalog.Directory) bool { return d.HasCopy(a.cfg.Bucket != nil) }
+func (l *Library) findMissingFiles(e catalog.Entry, all catalog.Recording) string {
+	hasCopy := func(d catalog.Directory) bool { return d.HasCopy(l.cfg.Bucket != nil) }
 	switch {
 	case slices.ContainsFunc(all, func(d catalog.Directory) bool { return d.ID == e.Video && hasCopy(d) }):
 		return ""

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/sfu/record"
 )
 
@@ -38,7 +39,8 @@ type Part struct {
 
 	startedBy string // participant ID, from the manifest
 	owner     string // account ID, from the catalog
-	hasEntry  bool
+
+	encryptedVideo admin.EncryptedVideoState // zero if the recording has no entry in the catalog
 }
 
 // Video is the state of a recording's MP4 file.

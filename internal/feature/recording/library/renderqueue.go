@@ -130,9 +130,11 @@ func (q *renderQueue) attempt(ctx context.Context, id string) error {
 	case errors.Is(err, ErrNoConnectorKey):
 		reason = reasonNoConnectorKey
 	}
-	if r.entry.State == catalog.StateReady { // an incomplete video plays, so report only what its owner must resolve
+	if r.entry.State == catalog.StateReady { // the incomplete video still plays
 		if reason = ""; errors.Is(err, ErrNoConnectorKey) {
 			reason = reasonNoConnectorKey
+		} else if errors.Is(err, ErrRendererUnavailable) {
+			reason = catalog.ReasonCompleting
 		}
 	}
 	release, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -196,13 +198,20 @@ func (r *rendering) findParts(ctx context.Context) (c chain, _ error) {
 	return c, nil
 }
 
+// hasPartReturned reports, after findParts has succeeded, whether the entry's state describes the
+// lack of a part that is now reachable.
+func (r *rendering) hasPartReturned() bool {
+	e := r.entry
+	return e.State == catalog.StateFailed || e.State == catalog.StateReady && e.Reason == "" || e.Reason == reasonPartUnreachable && !r.lacksPart
+}
+
 // render stores the video or the reason why there is none. It returns an error if it has stored neither.
 func (r *rendering) render(ctx context.Context) error {
 	c, err := r.findParts(ctx)
 	if err != nil {
 		return err
 	}
-	if r.entry.State == catalog.StateFailed { // a part has returned
+	if r.hasPartReturned() {
 		if err := r.update(ctx, r.lease.MarkRendering); err != nil {
 			return err
 		}
