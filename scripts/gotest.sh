@@ -73,17 +73,29 @@ list_jobs() {
 run_tests() (
   set -o pipefail
   [[ " $* " != *" -race "* ]] || export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
-  "$GO" test -json -vet=off "$@" | bin/testreport
+  command=("$(command -v "$GO")" test)
+  # A user who cannot create a namespace cannot load eBPF programs either. -exec turns the test
+  # cache off, so tests that may be cached share the namespace of the go command.
+  if unshare --net ip link >/dev/null 2>&1; then
+    case " $* " in
+      *" -count=1 "*) command+=("-exec='$PWD/scripts/isolate/run.sh'") ;;
+      *) command=(scripts/isolate/run.sh "${command[@]}") ;;
+    esac
+  fi
+  "${command[@]}" -json -vet=off "$@" | bin/testreport
 )
 export -f run_tests
 
-build_reporter() { "$GO" build -o bin/testreport ./internal/lab/testreport; }
+prepare_tests() {
+  "$GO" list -e -test -deps ./... >/dev/null # downloads the modules while the network is reachable
+  "$GO" build -o bin/testreport ./internal/lab/testreport
+}
 
 mode=${1:-}
 shift || true
 case $mode in
   gate)
-    build_reporter
+    prepare_tests
     expire_test_cache
     jobs=$(list_jobs "$@")
     # The timeout only ends a test that hangs.
@@ -92,7 +104,7 @@ case $mode in
   compile) list_packages "$@" | awk '$2 == "race" { print $1 }' | CGO_ENABLED=1 xargs -r "$GO" list -race -test -export >/dev/null ;;
   list) list_packages "$@" ;;
   run)
-    build_reporter
+    prepare_tests
     run_tests "$@"
     ;;
   *)

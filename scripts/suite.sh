@@ -104,7 +104,7 @@ run_part() {
       wrapper=(scripts/racecheck.sh)
       ;;
     race-*) flags+=(-race) ;;
-    soak) exec "$go" test -vet=off -count=1 -p=1 -timeout=3h -v -run='^TestSoak' "${packages[@]}" ;;
+    soak) exec "$go" test "-exec='$PWD/scripts/isolate/run.sh'" -vet=off -count=1 -p=1 -timeout=3h -v -run='^TestSoak' "${packages[@]}" ;;
     timing) flags=(-p=1 -timeout=30m) ;;
   esac
   [ ${#packages[@]} -eq 0 ] || "${wrapper[@]}" scripts/gotest.sh run -count=1 "${flags[@]}" "${test_filter[@]}" "${packages[@]}" || status=1

@@ -25,23 +25,11 @@ const env = {
 
 const reporters = ['spec', './reporter.mjs'].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout'])
 
-// Without "addrgenmode none", a link-local address appears seconds later and Chromium aborts its requests on that network change.
-const network = `
-set -e
-ip link set lo up
-ip link add sotto0 type veth peer name sotto1
-for end in sotto0 sotto1; do ip link set $end addrgenmode none; done
-ip addr add 198.18.0.1/24 dev sotto0
-ip link set sotto0 up
-ip link set sotto1 up
-ip route add default dev sotto0
-exec "$0" "$@"`
-
 /** Runs one file and resolves to whether it passed. Buffered output is printed when the file ends. */
 const runFile = (file, buffered) => new Promise((resolve, reject) => {
   const started = performance.now()
   const stdio = buffered ? ['ignore', 'pipe', 'pipe'] : ['ignore', 'inherit', 'inherit']
-  const child = spawn('unshare', ['--net', 'sh', '-c', network, process.execPath, '--test', ...reporters, file], { cwd: here, stdio, env })
+  const child = spawn('../../scripts/isolate/run.sh', [process.execPath, '--test', ...reporters, file], { cwd: here, stdio, env })
   const output = []
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk))
   child.once('error', reject)
