@@ -39,7 +39,9 @@ export const tapWith = (keepFrames) => async (page) => {
   await page.addInitScript(keepKeys)
   await page.context().route('**/assets/worker-*.js', async (route) => {
     const script = readFileSync(new URL(`../dist${new URL(route.request().url()).pathname}`, import.meta.url), 'utf8')
-    await route.fulfill({ contentType: 'text/javascript', body: script.includes('onrtctransform') ? `(${keepFrames})();${script}` : script })
+    // The account's worker must come from the server, or it cannot open its WebSocket to it.
+    if (!script.includes('onrtctransform')) return route.continue()
+    await route.fulfill({ contentType: 'text/javascript', body: `(${keepFrames})();${script}` })
   })
 }
 
