@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { agree } from './consent.mjs'
 import { chromium, firefox, link, pictures, Server, until as soon } from './lab.mjs'
-import { selected } from './suites.mjs'
+import { selected, unless } from './suites.mjs'
 
 // Passwords are work on purpose, and two services start beside the appliance.
 const until = (what, f) => soon(what, f, 120_000)
@@ -256,7 +256,7 @@ test('account holders are verified, and a guest who takes the name of one is not
   await bob.do(() => window.sotto.leave())
 })
 
-test('nobody is verified by another identity service than the link names', { timeout: 300_000 }, async () => {
+test('nobody is verified by another identity service than the link names', { timeout: 300_000, skip: unless('identity') }, async () => {
   const guest = await cr.person('Guest', link(server, room, 'Guest', `#id=${'A'.repeat(22)}`), small)
   await tileBadges(guest, ['Alice Moreau: unverified', 'Guest (you): guest'])
   await guest.page.click('[data-action=encryption]')
@@ -265,7 +265,7 @@ test('nobody is verified by another identity service than the link names', { tim
   await guest.close()
 })
 
-test('the SDK verifies members from another origin', { timeout: 300_000 }, async () => {
+test('the SDK verifies members from another origin', { timeout: 300_000, skip: unless('identity') }, async () => {
   const token = await alice.do(async (id) => {
     const response = await fetch(`/api/v1/meetings/${id}/token`, { method: 'POST', body: '{"name":"App"}', headers: { 'content-type': 'application/json' } })
     return (await response.json()).token
@@ -285,7 +285,7 @@ test('the SDK verifies members from another origin', { timeout: 300_000 }, async
   await app.close()
 })
 
-test('no badge is shown without end-to-end encryption', { timeout: 300_000 }, async () => {
+test('no badge is shown without end-to-end encryption', { timeout: 300_000, skip: unless('identity') }, async () => {
   const ownBadge = () => alice.do(() => document.querySelector('.tile.self .identity').checkVisibility())
   assert.equal(await ownBadge(), true)
   await alice.page.click('[data-action=encryption]')

@@ -229,7 +229,7 @@ async function meetWithPausedGuest() {
   return () => debug.send('Debugger.resume')
 }
 
-test('a participant whose page is paused when the recording starts is reported to the host, and recorded once it resumes', { timeout: 300_000 }, async (t) => {
+test('a participant whose page is paused when the recording starts is reported to the host, and recorded once it resumes', { timeout: 300_000, skip: unless('browsers') }, async (t) => {
   const resume = await meetWithPausedGuest()
   await record(ann)
   await agree(ann)

@@ -169,7 +169,7 @@ test('Firefox publishes too, and is shown in its place', { timeout: 120_000 }, a
   for (const p of watchers) await watches(p, cleo, [ann])
 })
 
-test('ICE restarts at both ends, and all goes on', { timeout: 90_000 }, async () => {
+test('ICE restarts at both ends, and all goes on', { skip: unless('browsers'), timeout: 90_000 }, async () => {
   assert.deepEqual(await cleo.do(whip.restart), { status: 200, changed: true, etag: true })
   for (const p of watchers) {
     const old = await p.do(look.ufrag)
