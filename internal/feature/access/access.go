@@ -115,7 +115,7 @@ func (s *Grants) Check(ctx context.Context, l grant.Lineage) error {
 // findEnd follows a lineage through its parents, and returns "" if none has ended.
 func (s *Grants) findEnd(ctx context.Context, l grant.Lineage, tokenRoles []string) grant.Cause {
 	for range maxDepth {
-		if cause := findAccountEnd(s.cfg.Accounts, l, tokenRoles); cause != "" {
+		if cause := findAccountEnd(ctx, s.cfg.Accounts, l, tokenRoles); cause != "" {
 			return cause
 		}
 		if l.Grant == "" {

@@ -15,7 +15,7 @@ import (
 
 // findAccountEnd returns why the account or device of a lineage has ended it, or "". tokenRoles are
 // the roles of the named admin token that the account has issued, if the lineage is that of one.
-func findAccountEnd(accounts *issuer.Statuses, l grant.Lineage, tokenRoles []string) grant.Cause {
+func findAccountEnd(ctx context.Context, accounts *issuer.Statuses, l grant.Lineage, tokenRoles []string) grant.Cause {
 	if accounts == nil || l.Account == "" {
 		return ""
 	}
@@ -31,7 +31,7 @@ func findAccountEnd(accounts *issuer.Statuses, l grant.Lineage, tokenRoles []str
 		}
 	case account.WasDisabledSince(issued):
 		return grant.AccountEnded
-	case l.Binding == grant.BindDevice && device == issuer.DeviceEnded,
+	case l.Binding == grant.BindDevice && accounts.IsKeySignedOut(ctx, l.Device),
 		l.Binding == grant.BindSignIns && account.WasSignedOutSince(issued, l.Device):
 		return grant.SignedOut
 	case l.Binding == grant.BindAccount && accounts.Device(grant.FormatRevocationID(l.Device)) != issuer.DeviceActive:

@@ -22,7 +22,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/featureswitch"
 	"github.com/sotto-edge/sotto/internal/id"
-	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -63,12 +62,15 @@ func (s *Sessions) Open(tx *store.Tx, a core.Account, thumbprint, name string, b
 	if err != nil {
 		return nil, err
 	}
+	if err := s.ReplaceKey(tx, a.ID, thumbprint); err != nil {
+		return nil, err
+	}
 	open, err := ListOpen(tx, a.ID)
 	if err != nil {
 		return nil, err
 	}
 	for i, d := range open {
-		if d.Thumbprint == thumbprint || i >= maxDevices-1 {
+		if i >= maxDevices-1 {
 			if err := s.closeSession(tx, d); err != nil {
 				return nil, err
 			}
@@ -165,8 +167,7 @@ func (s *Sessions) SignOut(tx *store.Tx, d core.Device) error {
 	return s.closeSession(tx, d)
 }
 
-func (s *Sessions) closeSession(tx *store.Tx, d core.Device) error {
-	now := s.core.Now()
+func (s *Sessions) endDevice(tx *store.Tx, d core.Device, now time.Time) error {
 	if _, err := tx.Exec(closeDevice, store.Micros(now), d.ID); err != nil {
 		return err
 	}
@@ -175,7 +176,7 @@ func (s *Sessions) closeSession(tx *store.Tx, d core.Device) error {
 			return err
 		}
 	}
-	if err := status.RecordDevice(tx, issuer.DeviceStatus{ID: d.ID, Until: now.Add(issuer.EndedDeviceRetention)}, now); err != nil {
+	if err := recordEnd(tx, d.ID, now); err != nil {
 		return err
 	}
 	return s.core.PublishChange(tx, d.Account, d.ID)

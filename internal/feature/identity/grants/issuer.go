@@ -114,7 +114,7 @@ func (o *grantIssuer) open(tx *store.Tx, g grant, e core.Entry) (*wire.Session, 
 // evictGrants revokes the grant that g replaces and, if the account has no approval left, the client's
 // oldest grant.
 func (o *grantIssuer) evictGrants(tx *store.Tx, g grant, e core.Entry) error {
-	if err := o.sessions.EvictKey(tx, g.account, g.thumbprint); err != nil {
+	if err := o.sessions.ReplaceKey(tx, g.account, g.thumbprint); err != nil {
 		return err
 	}
 	approvals, err := store.All(tx, listApprovals, []any{g.account}, scanApproval)

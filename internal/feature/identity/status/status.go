@@ -44,6 +44,7 @@ var (
 
 	putDevice = core.Domain.Query(`INSERT INTO id_device_status (device, number, wiped, until) VALUES (?, ?, ?, ?) ON CONFLICT (device) DO UPDATE
 		SET number = excluded.number, wiped = excluded.wiped, until = excluded.until WHERE NOT id_device_status.wiped`)
+	countDevice = core.Domain.Query(`SELECT count(*) FROM id_device_status WHERE device = ?`)
 	dropDevices = core.Domain.Query(`DELETE FROM id_device_status WHERE until < ?`)
 )
 
@@ -180,6 +181,13 @@ func RecordDevice(tx *store.Tx, d issuer.DeviceStatus, now time.Time) error {
 		_, err = tx.Exec(putDevice, d.ID, number, d.Wiped, store.Micros(d.Until))
 	}
 	return err
+}
+
+// IsDeviceListed reports whether a device has a record.
+func IsDeviceListed(tx *store.Tx, device string) (bool, error) {
+	var count int
+	err := tx.One(countDevice, []any{device}, &count)
+	return count > 0, err
 }
 
 // ListUnrecorded returns the accounts whose new state is in the revocation feed only. During a rolling
