@@ -49,6 +49,9 @@ func checkOwnGrants(t *testing.T, l *messaginglab.Lab, member *messaging.Client)
 	owner.create("/meetings/"+m.Room+"/token", "{}") // renews the host token
 	rows := strings.Split(must.Get(l.Ctl(must.Context(t), "grants", "--user", l.Email("Mia"), "--kind", "host-token"))(t), "\n")
 	id := strings.Fields(rows[1])[0]
+	if !strings.Contains(rows[1], `"Mia <`+l.Email("Mia")+`>"`) {
+		t.Errorf("the issuer has no name: %s", rows[1])
+	}
 	if list := owner.awaitStatus(200, "GET", "/grants", ""); !strings.Contains(list, id) || strings.Count(list, m.Room) != 1 {
 		t.Errorf("the owner's list: %s", list)
 	}

@@ -8,12 +8,15 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/sotto-edge/sotto/cmd/internal/apiclient"
 	"github.com/sotto-edge/sotto/cmd/internal/ctl"
+	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/issuer"
 )
 
 // grantCommands present the grants of the appliance and of the identity service as one list.
@@ -73,12 +76,46 @@ func (v grantsList) Run(c *Client) error {
 		return json.NewEncoder(c.Stdout).Encode(grant.GrantPage{Grants: all})
 	}
 	table := tabwriter.NewWriter(c.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "ID\tKIND\tISSUER\tSUBJECT\tSCOPE\tEXPIRES\tSTATE")
+	fmt.Fprintln(table, "ID\tKIND\tISSUER\tSUBJECT\tSCOPE\tEXPIRES\tSTATE\tISSUER NAME\tSUBJECT NAME")
+	names := grantNames{known: map[string]string{}}
+	if identityErr == nil {
+		names.identity, _ = c.Connect() // it has just succeeded
+	}
 	for _, g := range all {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%q\t%s\t%s\t%s\n", g.ID, g.Kind, cmp.Or(g.Issuer.Account, g.Issuer.Parent, g.Issuer.Name, "-"), g.Subject,
-			cmp.Or(g.Scope, "-"), ctl.FormatTime(g.ExpiresAt), cmp.Or(string(g.Ended), "valid"))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%q\t%s\t%s\t%s\t%s\t%s\n", g.ID, g.Kind, cmp.Or(g.Issuer.Account, g.Issuer.Parent, g.Issuer.Name, "-"), g.Subject,
+			cmp.Or(g.Scope, "-"), ctl.FormatTime(g.ExpiresAt), cmp.Or(string(g.Ended), "valid"),
+			quoteName(cmp.Or(names.findName(g.Issuer.Account), g.Issuer.Name)), quoteName(names.findName(g.Subject)))
 	}
 	return table.Flush()
+}
+
+// grantNames looks up each account of a list once.
+type grantNames struct {
+	identity *apiclient.Client // nil: unavailable
+	known    map[string]string
+}
+
+// findName returns the name and address of an account, or "" for an unknown one and any other text.
+func (n grantNames) findName(account string) string {
+	name, found := n.known[account]
+	if found || n.identity == nil || !issuer.IsAccountID(account) {
+		return name
+	}
+	var user wire.User
+	if n.identity.Get("/v1/users/"+url.PathEscape(account), &user) == nil {
+		if name = user.Name; strings.Contains(user.Email, "@") {
+			name += " <" + user.Email + ">"
+		}
+	}
+	n.known[account] = name
+	return name
+}
+
+func quoteName(name string) string {
+	if name == "" {
+		return "-"
+	}
+	return strconv.Quote(name)
 }
 
 // callGrant sends a request to the service that stores a grant, which the prefix of its ID shows.
