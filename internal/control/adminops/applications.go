@@ -17,7 +17,7 @@ type ApplicationKeys interface {
 	ListKeys(ctx context.Context) ([]ApplicationKey, error)
 	CreateKey(ctx context.Context, application string) (CreatedApplicationKey, error)
 	// RevokeKey returns grant.ErrNotFound for an unknown ID.
-	RevokeKey(ctx context.Context, id string) error
+	RevokeKey(ctx context.Context, id string, keepHostTokens bool) error
 }
 
 // ApplicationKey describes an API key, without its secret.
@@ -62,10 +62,11 @@ func (h handlers) registerApplications() {
 	})
 	register(h, keys != nil, describe(adminaccess.TokensRevoke, "revoke-application-key", http.MethodDelete, "/application-keys/{id}", "Revoke an API key, and end the sessions of its tokens"),
 		func(ctx context.Context, in *struct {
-			ID string `path:"id" pattern:"^[A-Za-z0-9_-]{1,64}$"`
+			ID             string `path:"id" pattern:"^[A-Za-z0-9_-]{1,64}$"`
+			KeepHostTokens bool   `query:"keepHostTokens" doc:"Move the host tokens of the key's rooms to the application's newest other key. Not for a key that has leaked."`
 		},
 		) (*struct{}, error) {
-			err := keys.RevokeKey(ctx, in.ID)
+			err := keys.RevokeKey(ctx, in.ID, in.KeepHostTokens)
 			if errors.Is(err, grant.ErrNotFound) {
 				err = problem.New(http.StatusNotFound, fmt.Sprintf("no API key has the ID %q", in.ID), "GET /admin/v1/application-keys lists the keys")
 			}

@@ -123,6 +123,17 @@ func (s *Grants) Revoke(ctx context.Context, id string) error {
 	})
 }
 
+// Replace revokes a stored grant, and makes a successor the parent of the grants that derive from it.
+func (s *Grants) Replace(ctx context.Context, id, successor string) error {
+	return s.commitChange(ctx, func(tx *store.Tx, revision int64) error {
+		if _, err := tx.Exec(updateParent, successor, revision, id); err != nil {
+			return err
+		}
+		_, err := tx.Exec(revokeTree, store.Micros(time.Now()), revision, id)
+		return err
+	})
+}
+
 // RevokeRoom removes a room's tokens from the lists, except one, after a reset of its links. Signaling
 // refuses them itself. Check still accepts them, so the participants of a running meeting stay.
 // The new revision tells the meeting's node of the reset.

@@ -36,6 +36,7 @@ var (
 	selectOfHost  = Domain.Query(selectGrants + `scope = ? AND kind = 'host-token' AND account = ? AND device = ? AND parent = ? AND binding = ? AND revoked = 0 AND expires > ? ORDER BY created DESC LIMIT 1`)
 	extendExpiry  = Domain.Query(`UPDATE access_grant SET expires = ? WHERE id = ? AND expires BETWEEN ? AND ?`)
 	updateIssuer  = Domain.Query(`UPDATE access_grant SET account = ?, device = '', issuer_name = '', issued = ?, revision = ? WHERE id = ? AND revoked = 0`)
+	updateParent  = Domain.Query(`UPDATE access_grant SET parent = ?, revision = ? WHERE parent = ? AND revoked = 0`)
 	deleteExpired = Domain.Query(`DELETE FROM access_grant WHERE CASE WHEN expires = 0 THEN revoked ELSE expires END BETWEEN 1 AND ?`)
 
 	selectRevision    = Domain.Query(`SELECT COALESCE(MAX(revision), 0) FROM access_revision`)

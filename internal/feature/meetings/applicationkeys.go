@@ -22,6 +22,7 @@ type GrantStore interface {
 	Get(ctx context.Context, id string) (grant.Grant, error)
 	List(ctx context.Context, f grant.Filter) (grant.GrantPage, error)
 	Revoke(ctx context.Context, id string) error
+	Replace(ctx context.Context, id, successor string) error
 }
 
 // ApplicationKeys implements adminops.ApplicationKeys. All that is stored of a key is a grant, whose
@@ -68,8 +69,9 @@ func (a ApplicationKeys) CreateKey(ctx context.Context, application string) (non
 	return adminops.CreatedApplicationKey{ApplicationKey: describeKey(g), Secret: apptoken.Keys{Signer: a.Signer}.DeriveSecret(key)}, nil
 }
 
-// RevokeKey revokes a key. The application keeps its rooms.
-func (a ApplicationKeys) RevokeKey(ctx context.Context, keyID string) error {
+// RevokeKey revokes a key. The application keeps its rooms. With keepHostTokens, their host tokens
+// move to its newest other key.
+func (a ApplicationKeys) RevokeKey(ctx context.Context, keyID string, keepHostTokens bool) error {
 	key, _ := apptoken.ParseKeyID(keyID)
 	g, err := a.Grants.Get(ctx, key.Grant)
 	if err != nil {
@@ -78,5 +80,20 @@ func (a ApplicationKeys) RevokeKey(ctx context.Context, keyID string) error {
 	if g.Kind != grant.ApplicationKey || g.Subject != keyID {
 		return grant.ErrNotFound
 	}
-	return a.Grants.Revoke(ctx, g.ID)
+	if !keepHostTokens || g.Ended == grant.Revoked {
+		return a.Grants.Revoke(ctx, g.ID)
+	}
+	if g.Ended != "" { // the move would revive them
+		return problem.New(http.StatusConflict, "the key's host tokens have ended: "+g.Ended.Error(), "transfer the key first, or revoke it with its host tokens")
+	}
+	keys, err := a.ListKeys(ctx)
+	if err != nil {
+		return err
+	}
+	for _, k := range keys {
+		if k.Application == key.Application && k.ID != keyID && k.Ended == "" {
+			return a.Grants.Replace(ctx, g.ID, k.Grant)
+		}
+	}
+	return problem.New(http.StatusConflict, "the application has no other key to take over the host tokens", "rotate the key first")
 }

@@ -17,7 +17,7 @@ type (
 	applicationKeys struct {
 		List   applicationKeysList   `cmd:"" default:"1" help:"List the API keys."`
 		Create applicationKeysCreate `cmd:"" help:"Create an API key and print it as ID.SECRET. It cannot be shown again."`
-		Rotate applicationKeysRotate `cmd:"" help:"Create and print another key for the same rooms. The old key is valid until you revoke it."`
+		Rotate applicationKeysRotate `cmd:"" help:"Create and print another key for the same rooms. The old key is valid until you revoke it; see revoke --keep-host-tokens."`
 		Revoke applicationKeysRevoke `cmd:"" help:"Revoke an API key on all nodes, and end the sessions of its tokens."`
 	}
 	applicationKeysList   struct{}
@@ -28,7 +28,8 @@ type (
 		ID string `arg:"" help:"ID of the old key."`
 	}
 	applicationKeysRevoke struct {
-		ID string `arg:"" help:"ID of the key."`
+		ID             string `arg:"" help:"ID of the key."`
+		KeepHostTokens bool   `help:"After a planned rotation: move its rooms' host tokens to the application's newest other key. Omit it if the key has leaked."`
 	}
 )
 
@@ -70,5 +71,9 @@ func (v applicationKeysRotate) Run(c *ctl.Client) error {
 // Run revokes a key.
 func (v applicationKeysRevoke) Run(c *ctl.Client) error {
 	id, _, _ := strings.Cut(v.ID, ".") // a pasted secret must not reach the activity log
-	return c.Call(http.MethodDelete, "/application-keys/"+url.PathEscape(id), nil, nil, ctl.PrintLine("revoked"))
+	path := "/application-keys/" + url.PathEscape(id)
+	if v.KeepHostTokens {
+		path += "?keepHostTokens=true"
+	}
+	return c.Call(http.MethodDelete, path, nil, nil, ctl.PrintLine("revoked"))
 }

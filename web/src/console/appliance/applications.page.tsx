@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { hasPermission } from '../session';
 import {
-  Badge, Button, DataTable, FormDialog, Loaded, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage, formatDateTime, openDialog,
-  showSecret, useForm, useQuery,
+  Badge, Button, Checkbox, DataTable, FormDialog, Loaded, PageHeader, TextField, adminPermissions, api, common, confirmAction, definePage, formatDateTime, openDialog,
+  showSecret, showToast, useForm, useQuery,
 } from '../ui';
 import { t } from './applications.text';
 
@@ -24,11 +24,26 @@ function rotateKey(application: string): void {
   openDialog(<FormDialog title={t('rotateTitle', { application })} submitLabel={t('create')} onSubmit={() => createKey(application)}><p>{t('rotateMessage')}</p></FormDialog>);
 }
 
-function revokeKey(id: string): void {
+function revokeKey(id: string, rotated: boolean): void {
+  if (rotated) return void openDialog(<RevokeRotatedDialog id={id} />);
   confirmAction({
     title: t('revokeTitle'), message: t('revokeMessage', { id }), label: t('revoke'), done: t('revoked'),
     run: () => api.delete('/admin/v1/application-keys/{id}', { path: { id } }),
   });
+}
+
+function RevokeRotatedDialog({ id }: { id: string }): VNode {
+  const form = useForm({ keepHostTokens: false });
+  const revoke = async (): Promise<void> => {
+    await api.delete('/admin/v1/application-keys/{id}', { path: { id }, query: form.values });
+    showToast(t('revoked'));
+  };
+  return (
+    <FormDialog title={t('revokeTitle')} submitLabel={t('revoke')} danger onSubmit={revoke}>
+      <p>{t('revokeMessage', { id })}</p>
+      <Checkbox label={t('keepHostTokens')} help={t('keepHostTokensHelp')} {...form.bind('keepHostTokens')} />
+    </FormDialog>
+  );
 }
 
 function ApplicationKeys(): VNode {
@@ -50,7 +65,7 @@ function ApplicationKeys(): VNode {
           actions={({ id, application }) => (
             <>
               {mayCreate && <Button small action="rotate" onClick={() => rotateKey(application)}>{t('rotate')}</Button>}
-              <Button small write variant="danger" action="revoke" onClick={() => revokeKey(id)}>{t('revoke')}</Button>
+              <Button small write variant="danger" action="revoke" onClick={() => revokeKey(id, keys.some((k) => k.application === application && k.id !== id && !k.ended))}>{t('revoke')}</Button>
             </>
           )} />
       )}</Loaded>

@@ -19,5 +19,7 @@ export const t = defineText({
   revoke: ['Revoke', '失効'],
   revokeTitle: ['Revoke this key?', 'このキーを失効させますか？'],
   revokeMessage: ['Everyone who joined with a token of {id} will be disconnected. The application keeps its rooms. This cannot be undone.', '{id} のトークンで参加している全員の接続が切断されます。ルームは削除されません。この操作は取り消せません。'],
+  keepHostTokens: ['Keep the host tokens of its rooms', 'ルームのホストトークンを引き継ぐ'],
+  keepHostTokensHelp: ['For a planned rotation: they move to the application’s newest other key. Leave this off if the key has leaked.', '計画的なローテーションの場合に選択します。ホストトークンは、残るキーのうち最新のものに引き継がれます。キーが漏えいした場合は選択しないでください。'],
   revoked: ['Key revoked', 'キーを失効させました'],
 });
