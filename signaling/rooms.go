@@ -108,15 +108,20 @@ func refuseOutage(err error) error {
 
 // Create implements Directory.
 func (r *Rooms) Create(context.Context) (string, error) {
-	if r.db != nil && !r.db.Available() {
-		return "", ErrDatabaseUnavailable
-	}
-	if r.env.CheckCapacity != nil {
-		if err := r.env.CheckCapacity(); err != nil {
-			return "", err
-		}
+	if err := r.checkCreation(); err != nil {
+		return "", err
 	}
 	return r.ids.New(), nil
+}
+
+func (r *Rooms) checkCreation() error {
+	if r.db != nil && !r.db.Available() {
+		return ErrDatabaseUnavailable
+	}
+	if r.env.CheckCapacity != nil {
+		return r.env.CheckCapacity()
+	}
+	return nil
 }
 
 // Lookup implements Directory.
@@ -126,6 +131,9 @@ func (r *Rooms) Lookup(ctx context.Context, room string) (string, error) {
 		return "", refuse(wire.NotFound, "room not found on this server", "check the link, or create a new meeting")
 	}
 	closed, err := r.isClosed(ctx, proper)
+	if err == nil {
+		err = r.checkApplicationStored(ctx, proper)
+	}
 	if errors.Is(err, ErrDatabaseUnavailable) && r.env.HasMeeting != nil && r.env.HasMeeting(proper) {
 		return proper, nil
 	}

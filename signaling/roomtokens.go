@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/internal/signaling/credential"
 	"github.com/sotto-edge/sotto/internal/token"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -97,7 +98,10 @@ func (t roomTokens) deriveJoin(ctx context.Context, hostToken string) (c credent
 		if err != nil {
 			return c, err
 		}
-		c, links = credential.FromClaims(host), min(links, host.Links)
+		links = min(links, host.Links)
+		if !t.isOwner(ctx, true) { // the owner's role does not depend on the token
+			c = credential.FromClaims(host)
+		}
 	}
 	c, ok := c.Inherit(grant.GetCaller(ctx).Lineage)
 	if c.Links = links; !ok {
@@ -134,21 +138,6 @@ func (t roomTokens) deriveViewer(ctx context.Context, hostToken string) (c crede
 	}
 	c.Meeting, err = t.describeMeeting(ctx, a)
 	return c, err
-}
-
-// isOwner reports whether the context's caller has the room as a personal room, organizes it or
-// created it. An OAuth client does not get that right from its user.
-func (t roomTokens) isOwner(ctx context.Context) bool {
-	cfg := &t.svc.cfg
-	account := cfg.Accounts.Account(ctx)
-	if a, ok := cfg.Accounts.(interface{ IsApplication(context.Context) bool }); account == "" || ok && a.IsApplication(ctx) {
-		return false
-	}
-	if personal, err := cfg.Addresses.Personal(ctx, account); err == nil && personal == t.room {
-		return cfg.Policy.Open(ctx, Caller{}, false) == nil
-	}
-	owner, err := t.svc.access.findOwner(ctx, t.room)
-	return err == nil && owner == account
 }
 
 // reset ends the room's tokens and returns the new generation. The grant keep stays listed.
@@ -211,14 +200,17 @@ func (t roomTokens) resetAsHost(ctx context.Context, hostToken string) (string, 
 
 // ResetLinks ends all host, join, rejoin, viewer and ingest tokens of a room, and returns a new host
 // token. Participants stay in a running meeting; its viewers and encoders are disconnected. The
-// caller needs a host token, or is the room's signed-in owner.
+// caller needs a host token, or is the room's signed-in owner or its application.
 func ResetLinks(ctx context.Context, s *Service, room string, q wire.ResetLinksRequest) (reply wire.ResetLinksReply, err error) {
 	if room, err = s.cfg.Directory.Lookup(ctx, room); err != nil {
 		return reply, s.public(err, "look up the room")
 	}
-	if t := (roomTokens{s, room}); t.isOwner(ctx) {
+	switch t, bearer := (roomTokens{s, room}), apptoken.GetBearer(ctx); {
+	case q.HostToken == "" && apptoken.IsKey(bearer):
+		reply.HostToken, err = t.resetAsApplication(ctx, bearer)
+	case t.isOwner(ctx, false):
 		reply.HostToken, err = t.resetAsOwner(ctx)
-	} else {
+	default:
 		reply.HostToken, err = t.resetAsHost(ctx, q.HostToken)
 	}
 	if err != nil {

@@ -140,6 +140,11 @@ func (s *Schedule) JoinToken(ctx context.Context, room string, q wire.TokenReque
 			if q.HostToken, err = (roomTokens{s.svc, e.room}).issueHost(ctx, e.ends); err != nil {
 				return wire.TokenReply{}, s.svc.public(err, "issue a token")
 			}
+			reply, err := s.svc.JoinToken(ctx, room, q)
+			if err == nil && (roomTokens{s.svc, e.room}).isOwner(ctx, true) {
+				reply.HostToken = q.HostToken
+			}
+			return reply, err
 		}
 	}
 	return s.svc.JoinToken(ctx, room, q)

@@ -369,7 +369,7 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 		if key, refusal = s.cfg.authenticateKey(ctx, c.Bearer); refusal != nil {
 			return wire.Meeting{}, refusal
 		}
-		ctx, authorised = grant.WithCaller(ctx, grant.Caller{Lineage: grant.Lineage{Grant: key.Grant}, Name: key.Application}), true
+		ctx, authorised = withKeyCaller(ctx, key), true
 	} else if c.Bearer != "" {
 		if err := s.cfg.Auth.Opener(ctx, c.Bearer); err != nil {
 			return wire.Meeting{}, s.public(err, "verify the token")
@@ -406,6 +406,8 @@ func (s *Service) OpenMeeting(ctx context.Context, c Caller, q wire.MeetingReque
 	find := s.cfg.Directory.Create
 	if q.Personal {
 		find = s.personal
+	} else if key.Application != "" {
+		find = s.cfg.findRooms().createForApplication
 	}
 	room, err := find(ctx)
 	if err == nil && !q.Personal {
@@ -455,7 +457,7 @@ func (s *Service) JoinToken(ctx context.Context, room string, r wire.TokenReques
 	}
 	p := Principal{Room: proper, Role: wire.RoleParticipant}
 	tokens, ownerToken := roomTokens{s, proper}, ""
-	if r.HostToken == "" && tokens.isOwner(ctx) {
+	if r.HostToken == "" && tokens.isOwner(ctx, false) {
 		if ownerToken, err = tokens.issueHost(ctx, time.Time{}); err != nil && !errors.Is(err, ErrDatabaseUnavailable) {
 			return wire.TokenReply{}, s.public(err, "issue a token")
 		}

@@ -4,7 +4,9 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling"
+	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -35,7 +37,8 @@ func (h *Handler) resetLinks(w http.ResponseWriter, r *http.Request) {
 	}
 	var body wire.ResetLinksRequest
 	if h.body(w, r, &body) {
-		reply, err := signaling.ResetLinks(r.Context(), h.svc, r.PathValue("room"), body)
+		bearer, _ := frontend.Bearer(r)
+		reply, err := signaling.ResetLinks(apptoken.WithBearer(r.Context(), bearer), h.svc, r.PathValue("room"), body)
 		respondOrRefuse(w, http.StatusOK, reply, err)
 	}
 }

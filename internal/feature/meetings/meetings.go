@@ -150,7 +150,8 @@ func newSignalingConfig(cfg Config, media signaling.Media) (signals signaling.Co
 		signals.Passes = struct {
 			*signaling.Tokens
 			credential.Grants
-		}{cfg.Tokens, cfg.Grants}
+			loggedCreators
+		}{cfg.Tokens, cfg.Grants, loggedCreators{cfg.Activity}}
 	}
 	if signals.DefaultEncryption, err = signaling.ParseEncryptionPolicy(cfg.Settings.Encryption.Default); err != nil {
 		return signals, fmt.Errorf("encryption.default: %w", err)

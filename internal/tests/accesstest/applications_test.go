@@ -263,10 +263,53 @@ func TestApplicationSurvivesARestore(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup.age")
 	must.Get(app.node.Run(must.Context(t), "backup", "--config", app.node.ConfigFile, "--key-file", keyFile, "--output", file))(t)
 	later := app.withKey("rotate", app.id)
+	var lost wire.Meeting
+	app.post(http.StatusCreated, "", app.formatBearer(), "{}", &lost)
 	app.node = must.Get(site.AddNode(lab.NodeConfig{}))(t)
 	must.Get(app.node.Run(must.Context(t), "restore", "--config", app.node.ConfigFile, "--key-file", keyFile, "--from", file))(t)
 	must.Succeed(t, app.node.Start(must.Context(t)))
 	app.join(client.Config{Token: app.sign(nil)}, false)
 	app.expectRefusal(wire.Forbidden, client.Config{Room: app.Room})
 	app.expectRefusal(wire.Unauthorized, client.Config{Token: later.sign(nil)}) // it could be neither listed nor revoked
+
+	app.Meeting = lost
+	app.expectRefusal(wire.RoomClosed, client.Config{Room: lost.Room})
+	app.expectRefusal(wire.RoomClosed, client.Config{Token: app.sign(nil)})
+	app.post(http.StatusGone, "/"+lost.Room+"/code", "", "{}", nil)
+	app.offer(http.StatusGone, "whip", "")
+}
+
+// N12: host tokens outlast a planned rotation, but not the revocation of a leaked key.
+func TestHostTokensFollowAKeyRotation(t *testing.T) {
+	suite.Require(t, suite.Access)
+	node := lab.Start(t, lab.Config{}).Nodes[0]
+	first, other := newAppBackEnd(t, node, "clinic"), newAppBackEnd(t, node, "shop")
+	present := func(want int, hostToken string) {
+		t.Helper()
+		first.send(want, "/api/v1/stream/stop", "", "application/json", `{"hostToken":"`+hostToken+`"}`)
+	}
+	if _, err := node.Ctl(must.Context(t), "application-keys", "revoke", "--keep-host-tokens", first.id); err == nil || !strings.Contains(err.Error(), "no other key") {
+		t.Errorf("without a successor: %v", err)
+	}
+	present(http.StatusOK, first.HostToken)
+	second := first.withKey("rotate", first.id)
+	first.runCtl("revoke", "--keep-host-tokens", first.id)
+	present(http.StatusOK, first.HostToken)
+	first.expectRefusal(wire.Unauthorized, client.Config{Token: first.sign(nil)})
+
+	third := first.withKey("rotate", second.id)
+	first.runCtl("revoke", second.id)
+	first.runCtl("revoke", "--keep-host-tokens", second.id)
+	present(http.StatusUnauthorized, first.HostToken)
+
+	var renewed, ordinary wire.Meeting
+	reset := "/" + first.Room + "/reset-links"
+	first.post(http.StatusCreated, "", "", "{}", &ordinary)
+	first.post(http.StatusForbidden, "/"+ordinary.Room+"/reset-links", third.formatBearer(), "{}", nil)
+	first.post(http.StatusForbidden, reset, other.formatBearer(), "{}", nil)
+	first.post(http.StatusUnauthorized, reset, second.formatBearer(), "{}", nil)
+	first.post(http.StatusOK, reset, third.formatBearer(), "{}", &renewed)
+	present(http.StatusOK, renewed.HostToken)
+	first.runCtl("revoke", third.id)
+	present(http.StatusUnauthorized, renewed.HostToken)
 }

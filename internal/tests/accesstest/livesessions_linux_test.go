@@ -74,6 +74,8 @@ func checkSeriesReset(s grantScenario) {
 		must.Succeed(s.t, json.Unmarshal([]byte(body), &described))
 		return described.Meetings[0].HostToken
 	})
+	renewed := s.near.public.withAccount(s.user).create("/api/v1/meetings/"+series.Room+"/token", "{}")
+	s.visitRoom(series.Room).call(200, "watch-token", renewed.HostToken)
 }
 
 // A transfer is not routed to the meeting's node, which must still apply its reset.

@@ -1,0 +1,57 @@
+package signaling
+
+import (
+	"context"
+
+	"github.com/sotto-edge/sotto/internal/grant"
+	"github.com/sotto-edge/sotto/internal/signaling/apptoken"
+	"github.com/sotto-edge/sotto/signaling/wire"
+)
+
+// createForApplication returns an unused room ID that is valid only while its application is stored.
+func (r *Rooms) createForApplication(ctx context.Context) (string, error) {
+	if err := r.checkCreation(); err != nil {
+		return "", err
+	}
+	for {
+		room := r.ids.NewMarked()
+		if origin, err := r.loadOrigin(ctx, room); err != nil || origin == (roomOrigin{}) {
+			return room, err
+		}
+	}
+}
+
+// checkApplicationStored refuses an application's room that the database has lost, as in a restore.
+// It would otherwise admit everyone who has its link.
+func (r *Rooms) checkApplicationStored(ctx context.Context, room string) error {
+	if !r.ids.IsMarked(room) {
+		return nil
+	}
+	origin, err := r.loadOrigin(ctx, room)
+	if err == nil && origin == (roomOrigin{}) {
+		return refuse(wire.RoomClosed, "the room is closed because the server has no record of its application", "have the application create a new room")
+	}
+	return err
+}
+
+// withKeyCaller returns a context in which new credentials derive from an API key.
+func withKeyCaller(ctx context.Context, key apptoken.Key) context.Context {
+	return grant.WithCaller(ctx, grant.Caller{Lineage: grant.Lineage{Grant: key.Grant}, Name: key.Application})
+}
+
+// resetAsApplication ends the room's host tokens, and returns one that derives from an API key of
+// the room's application.
+func (t roomTokens) resetAsApplication(ctx context.Context, bearer string) (string, error) {
+	key, refusal := t.svc.cfg.authenticateKey(ctx, bearer)
+	if refusal != nil {
+		return "", refusal
+	}
+	origin, err := t.svc.cfg.findRooms().loadOrigin(ctx, t.room)
+	if err != nil {
+		return "", err
+	}
+	if refusal := checkOwner(origin.application, key.Application); refusal != nil {
+		return "", refusal
+	}
+	return t.resetAsOwner(withKeyCaller(ctx, key))
+}

@@ -1,0 +1,37 @@
+package signaling
+
+import "context"
+
+// creationLog knows who created the rooms that have no stored owner. The appliance's Passes
+// implements it.
+type creationLog interface {
+	IsCreator(ctx context.Context, account, room string) bool
+}
+
+// isOwner reports whether the context's caller has the room as a personal room, organizes it or
+// created it. An OAuth client does not get that right from its user. isHost means that the caller
+// has presented a valid host token.
+func (t roomTokens) isOwner(ctx context.Context, isHost bool) bool {
+	cfg := &t.svc.cfg
+	account := cfg.Accounts.Account(ctx)
+	if a, ok := cfg.Accounts.(interface{ IsApplication(context.Context) bool }); account == "" || ok && a.IsApplication(ctx) {
+		return false
+	}
+	if personal, err := cfg.Addresses.Personal(ctx, account); err == nil && personal == t.room {
+		return cfg.Policy.Open(ctx, Caller{}, false) == nil
+	}
+	owner, err := t.svc.access.findOwner(ctx, t.room)
+	return err == nil && (owner == account || owner == "" && t.recoverOwner(ctx, account, isHost))
+}
+
+// recoverOwner stores an account as the owner if it created the room, and reports whether it did.
+// A reset of the links, which is also part of a transfer, may have taken the room from its creator,
+// who then needs a current host token.
+func (t roomTokens) recoverOwner(ctx context.Context, account string, isHost bool) bool {
+	log, ok := t.svc.cfg.Passes.(creationLog)
+	if !ok || !log.IsCreator(ctx, account, t.room) {
+		return false
+	}
+	a, err := t.svc.access.loadCurrent(ctx, t.room)
+	return err == nil && (isHost || a.links == 0) && t.svc.access.execute(ctx, upsertOwner, t.room, account) == nil
+}
