@@ -56,9 +56,9 @@ test('the example of the manual works with a key from the console', options, asy
 test('the web client explains a refusal, and offers only what the token allows', options, async () => {
   const ben = await open('Ben', `${lab.server.url}/m/${room}`)
   await ben.do(({ email, password }) => window.sotto.account.do.signIn(email, password), administrator)
-  await ben.page.getByText('Joining as Alice Moreau').waitFor()
-  await ben.page.click('[data-action=join]')
   await ben.page.getByText('This link alone does not let you join.').waitFor()
+  assert.equal(await ben.page.locator('[data-action=join]').count(), 0)
+  await shoot(ben, 'no-token')
 
   const token = await backEnd.signToken({ room, name: 'Ben', permissions: { subscribe: true, readChat: true } })
   await ben.page.goto(`${lab.server.url}/m/${room}#token=${token}`)
@@ -112,7 +112,10 @@ test('revoking a rotated key ends its sessions', options, async () => {
   await ui.press('close')
   await ui.review('application-keys')
   await ui.press(ui.action('revoke', await ui.row(process.env.SOTTO_API_KEY.split('.')[0])))
+  await (await ui.see('dialog input[type=checkbox]')).check()
+  await ui.review('application-keys-revoke')
   await ui.confirm()
+  assert.equal((await lab.admin('GET', '/admin/v1/grants?kind=host-token')).grants.length, 1)
   await ann.page.waitForSelector('.page.over')
   await shoot(ann, 'revoked')
   await ann.page.reload()

@@ -41,6 +41,28 @@ test('a user revokes a host link and an invitation on the account page', options
   await client.close()
 })
 
+test('an owner whose host link is revoked stays in the meeting, and copies a new link', options, async () => {
+  const client = await lab.browser.person(bob.name, lab.server.url, { tone: 440, hue: 200, width: 160, height: 90, fps: 4, kiosk: false })
+  await until('the web client', () => client.do(() => Boolean(window.sotto?.account)))
+  await client.do(({ email, password }) => window.sotto.account.do.signIn(email, password), bob)
+  const { page } = client
+  await page.click('[data-action=new]')
+  await page.click('[data-action=join]')
+  await page.waitForSelector('.lock[data-protection=encrypted]')
+  const { grants: [{ id, scope: room }] } = await lab.admin('GET', '/admin/v1/grants?kind=host-token')
+  await lab.run('ctl', 'grants', 'revoke', id)
+
+  await client.do(() => { navigator.clipboard.writeText = async (text) => { window.copied = text } })
+  for (const action of ['people', 'invite-more', 'host-link']) await page.click(`[data-action=${action}]`)
+  const link = new URL(await until('the host link', () => client.do(() => window.copied)))
+  const body = JSON.stringify({ hostToken: new URLSearchParams(link.hash.slice(1)).get('host') })
+  const reply = await client.do(async ([path, request]) => (await fetch(path, request)).json(),
+    [`/api/v1/meetings/${room}/token`, { method: 'POST', body, headers: { 'content-type': 'application/json' } }])
+  assert.equal(reply.role, 'host')
+  await page.waitForSelector('.lock[data-protection=encrypted]')
+  await client.close()
+})
+
 test('an administrator transfers and revokes the grants of both services', options, async () => {
   await lab.run('ctl', 'users', 'disable', bob.email)
   await lab.admin('POST', '/admin/v1/admin-tokens', { name: 'grafana', roles: ['viewer'] })

@@ -6,7 +6,7 @@ import { Account } from './account/account';
 import type { AccountState } from './account/agent';
 import { followDevicePolicy } from './account/devicepolicy';
 import { PageIdentity } from './account/pageidentity';
-import { authorizeBy, failureOf, roomCode } from './api';
+import { authorizeBy, failureOf, fetchRoomEncryption, roomCode } from './api';
 import { acceptTokenLinks } from './applicationlink';
 import { AudioSinks, warningHz } from './audio';
 import { breakoutAnnouncer } from './breakoutnotice';
@@ -181,9 +181,18 @@ export class App {
     const token = await this.entry.previewToken?.(room);
     if (this.state.linkedRoom !== room || this.state.screen === 'over') return;
     if (token) this.publishing.applyToken(token);
+    else if (token === '') void this.refuseApplicationRoom(room);
     void this.publishing.set('screen', false); // nothing on this page shows or ends it
     await Promise.all((['microphone', 'camera'] as const).map((source) => this.publishing.set(source, this.before[source])));
     await this.refreshDevices();
+  }
+
+  // Replaces the preview of a room that needs an application's token. Other rooms do not wait for the answer.
+  private async refuseApplicationRoom(room: string): Promise<void> {
+    const described = await fetchRoomEncryption(room).catch(() => null); // the join reports a failure
+    const { linkedRoom, screen, application, busy } = this.state;
+    if (!described?.applicationOnly || linkedRoom !== room || screen !== 'preview' || application || busy) return;
+    this.store.dispatch({ type: 'over', over: 'failed', code: 'application_only' });
   }
 
   /** Opens again what could not be opened. */

@@ -41,7 +41,7 @@ export class Surroundings {
     };
     const previewToken = (room: string) => fetchRoomEncryption(room)
       .then(async ({ applicationOnly }) => (applicationOnly && await this.token()) || '')
-      .catch(() => ''); // the join reports it
+      .catch(() => undefined); // the join reports it
     return { ...page, client: 'frame/1', token, previewToken, foreignToken: () => supplied !== null };
   }
 

@@ -2,7 +2,7 @@
 // the way of the page; the SDK and a page in another one's frame have theirs.
 
 import { failureOf, joinToken } from './api';
-import { forgetHost, hostTokens, loadHostTokens, rememberHost } from './hosttokens';
+import { forgetHost, hostToken as findHostToken, hostTokens, loadHostTokens, rememberHost, replaceHost } from './hosttokens';
 import { passOf, rememberPass } from './settings';
 
 export interface Entry {
@@ -10,8 +10,8 @@ export interface Entry {
   readonly client: string; // what the software calls itself, for the server's log
   /** A fresh join token. */
   token(room: string, name: string): Promise<string>;
-  /** An application's token, to adapt the preview page to; '' if there is none. */
-  previewToken?(room: string): string | Promise<string>;
+  /** An application's token, to adapt the preview page to; '' if there is none, and undefined if that is unknown. */
+  previewToken?(room: string): string | Promise<string | undefined>;
   /** Reports whether another application supplied the last token, and with it the user's name. */
   foreignToken?(): boolean;
   /** What lets one back in past the door; '' if nothing does. */
@@ -48,5 +48,18 @@ export async function requestJoinToken(room: string, name: string): Promise<stri
     } catch (e) {
       if (!host || !['unauthorized', 'forbidden', 'token_expired', 'bad_request'].includes(failureOf(e).code)) throw e;
     }
+  }
+}
+
+/** Sends a request with the room's host token. If that has ended, the room's owner repeats it with a new one. */
+export async function sendWithHostToken<T>(room: string, send: (hostToken: string) => Promise<T>): Promise<T> {
+  try {
+    return await send(findHostToken(room) ?? '');
+  } catch (e) {
+    if (!['unauthorized', 'token_expired'].includes(failureOf(e).code)) throw e;
+    const { hostToken } = await joinToken(room, '');
+    if (!hostToken) throw e;
+    await replaceHost(room, hostToken);
+    return send(hostToken);
   }
 }

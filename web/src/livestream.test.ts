@@ -19,7 +19,7 @@ test('a host learns that a stream in the meeting does not reach its destination'
   });
   const state = { room: 'r', screen: 'meeting', link: 'open', role: 'host', breakout: '', people: [{ destination: destination.label, connected: true }] } as unknown as State;
   const failed = vi.fn();
-  const stream = new LiveStream({ state: () => state, hostToken: () => 't', consent() {}, seal: () => Promise.reject(new Error('unused')), changed() {}, ended() {}, failed });
+  const stream = new LiveStream({ state: () => state, sendAsHost: (send) => send('t'), consent() {}, seal: () => Promise.reject(new Error('unused')), changed() {}, ended() {}, failed });
   const report = async (next: typeof reported) => {
     reported = next;
     await vi.advanceTimersByTimeAsync(12_000);

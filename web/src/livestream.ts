@@ -37,7 +37,7 @@ export interface StreamChoice {
 
 export interface StreamHooks {
   state(): State;
-  hostToken(): string | undefined;
+  sendAsHost<T>(send: (hostToken: string) => Promise<T>): Promise<T>;
   /** Lets the node name one streaming connector for this client to add, or withdraws that. */
   consent(granted: boolean): void;
   /** Encrypts a secret to a certified connector that this client has added; rejects for any other member. */
@@ -159,7 +159,7 @@ export class LiveStream {
   private async call(action: 'status' | 'start' | 'order' | 'stop', fields: object = {}): Promise<StreamStatus> {
     const own = ++this.generation;
     this.askedAt = Date.now();
-    const status = await post<StreamStatus>(`/api/v1/stream/${action}`, { hostToken: this.hooks.hostToken(), ...fields });
+    const status = await this.hooks.sendAsHost((hostToken) => post<StreamStatus>(`/api/v1/stream/${action}`, { hostToken, ...fields }));
     if (own === this.generation) {
       this.status = status;
       if (status.stream?.state === 'live') this.liveId = status.stream.id;

@@ -3,10 +3,10 @@
 // the App goes there.
 
 import { isForeignLink, localizeLink } from './appliance';
-import { failureOf, findRoom, openMeeting, roomCode } from './api';
+import { failureOf, joinToken, findRoom, openMeeting, roomCode } from './api';
 import type { App } from './app';
 import { rememberedPin } from './e2ee/roommemory';
-import { requestJoinToken } from './entry';
+import { requestJoinToken, sendWithHostToken } from './entry';
 import { describeSeries, period, t, zone } from './i18n';
 import type { Text } from './i18n';
 import { calendarOf, codeOf, fingerprintOfLink, hostLinkOf, linkOf, pinOfLink, roomOf, withFingerprint } from './route';
@@ -151,6 +151,11 @@ export class Meetings {
 
   /** A link that makes others hosts. */
   async copyHostLink(room = this.app.state.room): Promise<void> {
+    try {
+      await sendWithHostToken(room, (token) => joinToken(room, '', token)); // it may have been revoked
+    } catch (e) {
+      return this.app.problem(failureOf(e).code);
+    }
     await this.copyShared(() => this.addFingerprint(hostLinkOf(room, hostToken(room) ?? '', rememberedPin(room))), t('notice.copied.host'));
   }
 

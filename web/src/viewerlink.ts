@@ -4,10 +4,10 @@ import { failureOf, watchToken } from './api';
 import type { App } from './app';
 import { isViewerLink } from './e2ee/viewerleaf';
 import { isViewerLinkId } from './e2ee/viewersecret';
+import { sendWithHostToken } from './entry';
 import { allowUnencrypted } from './guard';
 import { t } from './i18n';
 import { encryptedWatchLinkOf, watchLinkOf } from './route';
-import { hostToken } from './hosttokens';
 import type { State } from './state';
 
 /** A link that a restart of the group or of the node has interrupted returns within this time. */
@@ -27,7 +27,7 @@ export async function obtainViewerLink(app: App, encrypted: boolean): Promise<((
     return () => encryptedWatchLinkOf(room, secret);
   }
   if (!await allowUnencrypted(app.room, app.store, 'viewers')) return null;
-  const { token } = await watchToken(room, hostToken(room) ?? '');
+  const { token } = await sendWithHostToken(room, (hostToken) => watchToken(room, hostToken));
   return () => watchLinkOf(room, token);
 }
 

@@ -1,6 +1,7 @@
 // Interface text of the rooms of applications. The tables in en.ts and ja.ts include it.
 
 export const applicationsEn = {
+  'application.only.title': 'You need an invitation',
   'error.application_only': 'This link alone does not let you join.',
   'hint.application_only': 'Open the meeting from the app or website that invited you.',
   'error.application_token': 'Your invitation has expired or is no longer valid.',
@@ -13,6 +14,7 @@ export const applicationsEn = {
 };
 
 export const applicationsJa: Record<keyof typeof applicationsEn, string> = {
+  'application.only.title': '参加には招待が必要です',
   'error.application_only': 'このリンクだけでは参加できません。',
   'hint.application_only': '招待元のアプリまたはウェブサイトから会議を開いてください。',
   'error.application_token': '招待の有効期限が切れているか、無効になっています。',

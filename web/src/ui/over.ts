@@ -24,7 +24,8 @@ const causes = ['account-ended', 'device-wiped', 'signed-out'] as const;
 
 export function overView(app: App): View {
   const { over, problem, room } = app.state;
-  const { glyph, again } = looks[over];
+  const needsApplication = over === 'failed' && problem === 'application_only';
+  const { glyph, again } = needsApplication ? { glyph: 'lock', again: '' } as const : looks[over];
   const text = over === 'failed' ? errorText(problem) : null;
   const cause = over === 'removed' && problem !== '' && (causes.find((known) => known === problem) ?? 'revoked');
   const recordings = recordingsButton(app);
@@ -32,7 +33,7 @@ export function overView(app: App): View {
     pageHead(app, corner(app)),
     h('main', { class: 'over-body' },
       h('div', { class: `over-mark ${over}` }, icon(glyph)),
-      h('h1', {}, t(cause ? 'access.ended.title' : `over.${over}.title` as Key)),
+      h('h1', {}, t(needsApplication ? 'application.only.title' : cause ? 'access.ended.title' : `over.${over}.title` as Key)),
       text ? h('p', {}, text.message, h('br'), text.hint) : h('p', {}, t(cause ? `access.ended.${cause}` : `over.${over}.text` as Key)),
       h('div', { class: 'row center' },
         again !== '' && h('button', { class: 'button primary', type: 'button', data: { action: 'again' }, on: { click: () => void app.preview(room) } }, t(again)),

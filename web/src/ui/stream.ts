@@ -7,6 +7,7 @@ import { raw, t } from '../i18n';
 import type { Key, Text } from '../i18n';
 import { LiveStream, isStreamPresent, watchMs } from '../livestream';
 import type { Destination, StreamStatus } from '../livestream';
+import { sendWithHostToken } from '../entry';
 import { hostToken } from '../hosttokens';
 import type { State } from '../state';
 import { hasViewerLink } from '../viewerlink';
@@ -71,7 +72,7 @@ export function streamView(app: App): View {
 
   const stream = live = new LiveStream({
     state: () => app.state,
-    hostToken: () => hostToken(app.state.room),
+    sendAsHost: (send) => sendWithHostToken(app.state.room, send),
     consent: (granted) => app.room.consentToStreaming(granted),
     seal: (participant, purpose, secret) => app.room.sealForConnector(participant, purpose, secret),
     changed() {
