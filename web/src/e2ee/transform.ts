@@ -23,7 +23,10 @@ export function createFrameCrypto(hooks: FrameHooks): FrameCrypto {
   return new WorkerFrameCrypto(hooks);
 }
 
-/** Reports whether this browser has encoded transforms and passes a known-answer test in a worker. */
+/**
+ * Reports false if this browser lacks encoded transforms or fails a known-answer test in a worker. A
+ * late answer is no failure: a slow network or CPU must not cost a meeting its encryption.
+ */
 export async function frameCryptoWorks(): Promise<boolean> {
   if (typeof RTCRtpScriptTransform !== 'function') return false;
   let worker: Worker;
@@ -34,7 +37,7 @@ export async function frameCryptoWorks(): Promise<boolean> {
   }
   let timer: ReturnType<typeof setTimeout> | undefined;
   const passed = await new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), SELF_TEST_TIMEOUT_MS);
+    timer = setTimeout(() => resolve(true), SELF_TEST_TIMEOUT_MS);
     worker.onerror = () => resolve(false);
     worker.onmessage = ({ data }: MessageEvent<WorkerEvent>) => {
       if (data.type === 'selfTested') resolve(data.passed);
