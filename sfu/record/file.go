@@ -248,8 +248,9 @@ type raw struct {
 	dump  *container.Dump
 	since int64 // position of the last settling
 
-	keyFrameDue int64       // position from which a key frame is wanted
-	sample      *classifier // of the latest packets; nil at the start of a sample
+	keyFrameDue      int64       // position from which a key frame is wanted
+	keyFrameInterval int64       // after the latest key frame; 0 if the recording has just got its keys
+	sample           *classifier // of the latest packets; nil at the start of a sample
 }
 
 // detectMedia takes the next packet of an unreadable track and reports whether it completes a
@@ -266,15 +267,23 @@ func (r *raw) detectMedia(p *packet) bool {
 	return c.invalid == 0 && !c.isOpaque()
 }
 
-// rawKeyFrameInterval bounds the video that an export loses behind a frame that it cannot decrypt.
-const rawKeyFrameInterval = int64(30e9)
+// The interval between key frames bounds the video that an export loses behind a frame that it
+// cannot decrypt. It starts short and doubles, because a slow sender encrypts its first key frames
+// under an epoch from before the connector was added.
+const (
+	firstRawKeyFrameInterval = int64(2e9)
+	rawKeyFrameInterval      = int64(30e9)
+)
 
 // needsKeyFrame takes the next packet of an encrypted video track and reports whether a decoder
 // needs a key frame: at the start, after a loss, and at intervals.
 func (r *raw) needsKeyFrame(p *packet, pos int64) bool {
 	switch {
 	case p.key:
-		r.keyFrameDue = pos + rawKeyFrameInterval
+		if pos >= r.keyFrameDue {
+			r.keyFrameInterval = min(max(2*r.keyFrameInterval, firstRawKeyFrameInterval), rawKeyFrameInterval)
+		}
+		r.keyFrameDue = pos + r.keyFrameInterval
 	case p.missing > 0 || p.overflow > 0:
 		r.keyFrameDue = 0
 	}

@@ -177,7 +177,7 @@ func (r *Recording) pump() {
 	for _, t := range r.tracks {
 		t.pump()
 		if dump, ok := t.file.(*raw); ok && wantsKeyFrames {
-			dump.keyFrameDue = 0
+			dump.keyFrameDue, dump.keyFrameInterval = 0, 0
 		}
 	}
 	r.account()

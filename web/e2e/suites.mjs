@@ -59,7 +59,7 @@ export const suites = {
 }
 
 /** Files that run with no other file beside them, because browsers reduce their video resolution when they lack CPU time. */
-export const exclusive = ['meeting.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs']
+export const exclusive = ['meeting.test.mjs', 'layers.test.mjs', 'svc.test.mjs', 'handover.test.mjs', 'together.test.mjs']
 
 /** The suites of this run: the comma-separated list in SOTTO_SUITE, or the gate. */
 export const selection = (process.env.SOTTO_SUITE || 'gate').split(',')
