@@ -40,6 +40,7 @@ async function signIn(provider, username, domain = 'example.org') {
   await page.keyboard.press('Enter')
   await provider.logIn(page, username)
   const [record] = await until('the sign-in is audited', () => readSignIns().then((rows) => rows.length > earlier && rows))
+  if (/subject is an email address/.test(record.reason)) await page.getByText('identifies you only by your email address').waitFor()
   await page.context().close()
   return record.reason || record.actor
 }

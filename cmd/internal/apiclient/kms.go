@@ -10,10 +10,14 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/unixsock"
 )
+
+// protocolPrefix matches the status and the code with which the text of a wire.Error starts.
+var protocolPrefix = regexp.MustCompile(`^wire: \d+ ([a-z]+_[a-z_]+: )?`)
 
 // KMS calls the operator socket of a running KMS.
 type KMS struct {
@@ -57,7 +61,7 @@ func (k KMS) Call(path string, in, out any) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return errors.New(strings.TrimSpace(string(response)))
+		return errors.New(protocolPrefix.ReplaceAllString(strings.TrimSpace(string(response)), "kms: "))
 	}
 	return json.Unmarshal(response, out)
 }

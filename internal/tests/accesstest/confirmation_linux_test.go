@@ -170,7 +170,7 @@ func TestResetNeedsConfirmation(t *testing.T) {
 	_, err := l.runSignIns("confirm", l.email, code)
 	l.expectRefusal("no credential", err, "requires an officer")
 	_, err = l.runSignIns("confirm", messaginglab.Email("Admin"), code, "--officer-file", officers[0])
-	l.expectRefusal("another account", err, "wrong_code")
+	l.expectRefusal("another account", err, "kms: no sign-in of this account has this code")
 	must.Get(l.runSignIns("confirm", l.email, code, "--officer-file", officers[0]))(t)
 	must.Succeed(t, phone.readHistory(), l.signIn("").readHistory())
 

@@ -2,6 +2,7 @@
 
 import { Agent, nobody } from '../../src/account/agent';
 import type { AccountState } from '../../src/account/agent';
+import { ConfirmationService } from '../../src/account/confirmationservice';
 import { onUserActivity } from '../../src/account/idle';
 import { keepExpectedRoots } from '../../src/account/issuer';
 import { deviceName } from '../../src/account/name';
@@ -25,15 +26,31 @@ export interface MessagingOptions {
   /** Called after `credentials` if the account has a second factor. Resolves to a TOTP code or a recovery code. */
   secondFactorCode?(): Promise<string>;
   /**
+   * Called if the sign-in awaits confirmation, as after a password reset. Show the code to the user:
+   * `connectMessaging` waits until {@link confirmSignIn} or an officer has confirmed it. Without this
+   * option it does not wait, and calls that need a key fail with the error code `unconfirmed`.
+   */
+  showConfirmationCode?(code: string): void;
+  /**
    * The fingerprint of the identity service. Without it, the first sign-in trusts the service that
    * the appliance names, so an appliance that is hostile at that moment can learn the password.
    */
   identityFingerprint?: string;
 }
 
-/** Signs in if necessary, and resolves to a connected client. It closes when the device is signed out. */
-export async function connectMessaging({ server, credentials, secondFactorCode, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
-  const { origin } = new URL(server);
+/** The options of {@link confirmSignIn}. */
+export interface ConfirmSignInOptions {
+  /** The appliance's URL, such as `https://meet.example.org`. */
+  server: string;
+  /** The code that the waiting device shows. */
+  code: string;
+}
+
+const confirmationPollMs = 3000;
+const confirmers = new Map<string, ConfirmationService>(); // by origin
+
+/** Loads the session that this browser has stored for an appliance. */
+async function openAccount(origin: string, identityFingerprint?: string) {
   const name = `sotto ${origin}`;
   const lock = (purpose: string): Lock => (work) => navigator.locks.request(`${name} ${purpose}`, work) as ReturnType<typeof work>;
   const fetchFromServer: typeof fetch = (path, init) => fetch(origin + String(path), init);
@@ -51,17 +68,48 @@ export async function connectMessaging({ server, credentials, secondFactorCode, 
   });
   await agent.start();
   tabs.onmessage = () => void agent.reload();
+  return { agent, vault, lock, session };
+}
+
+/** Signs in if necessary, and resolves to a connected client. It closes when the device is signed out. */
+export async function connectMessaging({ server, credentials, secondFactorCode, showConfirmationCode, identityFingerprint }: MessagingOptions): Promise<MessagingClient> {
+  const { origin } = new URL(server);
+  const { agent, vault, lock, session } = await openAccount(origin, identityFingerprint);
   await agent.check(); // a stored session may have been revoked
   if (!session.state.user) {
     const { email, password } = await credentials();
     await (secondFactorCode ? new SignInService(agent.pendingSignIn).signInWithCode(email, password, secondFactorCode) : agent.signIn(email, password));
   }
+  await awaitConfirmation(agent, showConfirmationCode);
   session.device = session.state.device;
   const client = await startClient(origin, agent, vault, lock('outbox'));
   session.client = client;
   addEventListener('online', () => client.reconnect());
   onUserActivity(() => void agent.active());
   return client;
+}
+
+/** A browser that was signed in until the reset confirms itself. Any other waits only if it can show the code. */
+async function awaitConfirmation(agent: Agent, showCode?: (code: string) => void): Promise<void> {
+  const service = new ConfirmationService(agent.confirmationHost);
+  if (!showCode) return void await service.readOwn().catch(() => null); // a client starts without the KMS
+  const waiting = await service.readOwn();
+  if (!waiting) return;
+  showCode(waiting.code);
+  do await new Promise((resolve) => setTimeout(resolve, confirmationPollMs));
+  while (await service.readOwn().catch(() => waiting));
+}
+
+/**
+ * Confirms another device's sign-in. This browser must be signed in to the same account through
+ * {@link connectMessaging}, or have been until the reset. If it is not, or no waiting sign-in has the
+ * code, the error code is `wrong_code`.
+ */
+export async function confirmSignIn({ server, code }: ConfirmSignInOptions): Promise<void> {
+  const { origin } = new URL(server);
+  const service = confirmers.get(origin) ?? new ConfirmationService((await openAccount(origin)).agent.confirmationHost);
+  confirmers.set(origin, service);
+  await service.confirm(code);
 }
 
 /** @internal */

@@ -9,6 +9,8 @@ import type { ConfirmationService, Unconfirmed } from './confirmationservice';
 import { field, form } from './form';
 
 export const confirmationPollMs = 3000;
+// The search for another device's sign-in slows down, because each one may add to the KMS's audit log.
+const maxOfferPollMs = 30_000;
 
 const serviceOf = (app: App): Pick<ConfirmationService, keyof ConfirmationService> => app.account.remote<ConfirmationService, keyof ConfirmationService>('confirmation');
 
@@ -27,7 +29,7 @@ export function waitingCard({ code, cause, address }: Unconfirmed): HTMLElement 
 function offerCard(app: App, address: string): HTMLElement {
   const code = field('confirmation-code', { label: 'confirmation.code', autocomplete: 'off' });
   const run = async (): Promise<void> => {
-    await serviceOf(app).confirm(code.value.normalize('NFKC').replace(/[^a-z0-9]/gi, ''));
+    await serviceOf(app).confirm(code.value);
     card.remove();
     app.notice(c('confirmed'));
   };
@@ -40,6 +42,7 @@ function offerCard(app: App, address: string): HTMLElement {
 export function showConfirmation(app: App, page: HTMLElement): void {
   let card: HTMLElement | null = null;
   let shown = '';
+  let delayMs = confirmationPollMs;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const load = async (): Promise<void> => {
     const own = await readUnconfirmed(app);
@@ -51,13 +54,18 @@ export function showConfirmation(app: App, page: HTMLElement): void {
     card = own ? waitingCard(own) : address ? offerCard(app, address) : null;
     if (card) page.before(card);
   };
-  const refresh = (): void => {
-    if (!page.isConnected) return removeEventListener('focus', refresh);
-    void load().catch(() => undefined).then(() => { // the page works without the KMS
-      clearTimeout(timer);
-      if (card?.dataset['confirmation'] === 'waiting') timer = setTimeout(refresh, confirmationPollMs);
-    });
+  const listeners = new AbortController();
+  const poll = async (): Promise<void> => {
+    if (!page.isConnected) return listeners.abort();
+    if (!document.hidden) await load().catch(() => undefined); // the page works without the KMS
+    delayMs = card?.dataset['confirmation'] === 'waiting' ? confirmationPollMs : Math.min(1.1 * delayMs, maxOfferPollMs);
+    clearTimeout(timer);
+    timer = setTimeout(() => void poll(), delayMs);
   };
-  addEventListener('focus', refresh);
-  refresh();
+  const restartPolling = (): void => {
+    delayMs = confirmationPollMs;
+    void poll();
+  };
+  for (const type of ['focus', 'visibilitychange']) addEventListener(type, restartPolling, { signal: listeners.signal });
+  restartPolling();
 }

@@ -58,7 +58,8 @@ export class ConfirmationService {
     return this.useConfirmer(() => Promise.resolve());
   }
 
-  async confirm(code: string): Promise<void> {
+  async confirm(typed: string): Promise<void> {
+    const code = typed.normalize('NFKC').replace(/[^a-z0-9]/gi, '');
     if (!await this.useConfirmer((kms) => runCommand(kms, 'confirm-own-sign-in', { code }))) throw new Failure('wrong_code');
   }
 

@@ -54,7 +54,7 @@ export interface Request {
   once?: boolean; // not to be sent again when the answer is lost
 }
 
-interface Problem { code?: string; detail?: string }
+interface Problem { type?: string; code?: string; detail?: string }
 
 export class Identity {
   private readonly domain: string;
@@ -104,6 +104,6 @@ export class Identity {
 }
 
 function refusal({ headers, body }: { status: number; headers: Record<string, string>; body: unknown }): Failure {
-  const { code = 'internal', detail = '' } = (body ?? {}) as Problem;
-  return new Failure(code, detail, 1000 * (Number(headers['retry-after']) || 0));
+  const { type, code = 'internal', detail = '' } = (body ?? {}) as Problem;
+  return new Failure(type === '/problems/sso-address-subject' ? 'sso_address_subject' : code, detail, 1000 * (Number(headers['retry-after']) || 0));
 }

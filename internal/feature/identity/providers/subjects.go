@@ -109,10 +109,15 @@ func applySubjectSettings(tx *store.Tx, row *providerRow, old providerRow) error
 	return nil
 }
 
+// addressSubjectProblem is a problem type (RFC 9457 §3.1.1) that refines wire.CodeSSODenied.
+const addressSubjectProblem = "/problems/sso-address-subject"
+
 // checkUser refuses a subject that is an address, unless the provider allows it.
 func (s subjectRules) checkUser(u sso.User, e core.Entry) error {
 	if !s.allowsAddress() && sso.IsAddress(u.SubjectClaim, u.Subject) {
-		return core.Refuse(e, causeAddressSubject, errSSODenied())
+		denied := errSSODenied()
+		denied.Type, denied.Detail = addressSubjectProblem, "the identity provider identifies you by an email address, which its settings do not allow"
+		return core.Refuse(e, causeAddressSubject, denied)
 	}
 	return nil
 }

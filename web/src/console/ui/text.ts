@@ -57,6 +57,7 @@ export const common = defineText({
   'error.rate_limited': ['Too many attempts. Try again later.', '試行回数が多すぎます。しばらくしてから再試行してください。'],
   'error.reauthentication_required': ['Sign in again to make this change.', 'この変更を行うには、サインインし直してください。'],
   'error.sign_in_failed': ['Sign-in failed. Check what you entered.', 'サインインできませんでした。入力内容を確認してください。'],
+  'error.sso_address_subject': ['The identity provider identifies you only by your email address, which this site does not accept.', 'ID プロバイダーがメールアドレスのみでユーザーを識別しているため、サインインできません。'],
   'error.sso_denied': ['The sign-in was canceled, or you have not been given access.', 'サインインがキャンセルされたか、アクセスが許可されていません。'],
   'error.sso_not_linked': ['Your account is not linked to the identity provider yet.', 'このアカウントはまだ ID プロバイダーと連携していません。'],
   'error.sso_origin': ['SSO is not set up for the address of this console.', 'このコンソールの URL には SSO が設定されていません。'],
