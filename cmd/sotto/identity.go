@@ -30,6 +30,7 @@ type identityServe struct {
 	ListenCert  string            `help:"Certificate chain (PEM) of --listen, reloaded when it changes (default: --cert)." placeholder:"FILE"`
 	ListenKey   string            `help:"Private key (PEM) of --listen-cert." placeholder:"FILE"`
 	SelfSigned  bool              `name:"listen-self-signed" help:"Without --cert and --listen-cert, serve --listen with the self-signed <data>/https/cert.pem."`
+	TokenFile   string            `name:"verifier-token-file" help:"File with a token of at least 16 characters that a KMS must present on --listen to read account status and revocations. If unset, they need no credential." placeholder:"FILE"`
 	URL         string            `help:"Public URL of --listen. It is the OAuth issuer, and enables the OAuth endpoints." placeholder:"URL"`
 	Appliance   string            `name:"appliance-url" help:"URL of the appliance, where users authorize applications. Required by --url." placeholder:"URL"`
 	PerSource   int               `name:"max-connections-per-source" default:"4096" help:"Maximum open connections to --listen from one IPv4 address or IPv6 /64. Loopback is exempt; 0 means no limit." placeholder:"4096"`
@@ -50,7 +51,8 @@ func (c identityServe) Run(env environment) error {
 		Data: dir, Domain: c.Domain, Database: c.Database, KMSRoots: c.KMSRoots, PeerRoots: c.Peers, Peers: c.Peer,
 		SocketDir: c.SocketDir, AdminSocket: c.AdminSocket, Listen: c.Listen, MaxConnectionsPerSource: c.PerSource,
 		ListenCert: c.ListenCert, ListenKey: c.ListenKey, SelfSigned: c.SelfSigned, URL: c.URL, ApplianceURL: c.Appliance,
-		Endpoint: service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
+		VerifierTokenFile: c.TokenFile,
+		Endpoint:          service.Endpoint(c.endpointFlags), Backups: backups.Schedule(c.Backups),
 		Version: version, Stdout: env.out, Stderr: env.err,
 	})
 }

@@ -39,6 +39,7 @@ type kmsServe struct {
 	Database string            `help:"SQLite file or PostgreSQL connection string (default: <data>/kms.db)." placeholder:"DATABASE"`
 	SealKey  string            `help:"Key file that unseals the root key. It must be outside the data directory, and is created on first start (default: <data>-seal/key)." placeholder:"FILE"`
 	Identity string            `help:"Identity service whose users are accepted: a Unix socket or an https URL." placeholder:"SOCKET"`
+	Token    string            `name:"identity-token-file" help:"File with the verifier token of the identity service, for an https URL in --identity." placeholder:"FILE"`
 	Issuers  string            `help:"Ed25519 public keys (PEM) of token issuers, as an alternative to --identity. Reloaded when the file changes (default: <data>/issuers.pem)." placeholder:"FILE"`
 	Peers    string            `type:"existingfile" help:"CA certificates (PEM) trusted for federated KMS peers. If unset, requests from peers are refused." placeholder:"FILE"`
 	Peer     map[string]string `name:"peer" help:"KMS of another organization, such as example.net=wss://meet.example.net. Keys of that domain are fetched from it for local users. Repeatable." placeholder:"DOMAIN=URL"`
@@ -86,7 +87,7 @@ func (c kmsServe) Run(env environment) error {
 	}
 	return kmsserver.Run(context.Background(), kmsserver.Config{
 		Data: dir, Domain: c.Domain, Database: c.Database, Unseal: c.Unseal.config(env, c.SealKey),
-		Identity: c.Identity, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
+		Identity: c.Identity, IdentityTokenFile: c.Token, Issuers: c.Issuers, PeerRoots: c.Peers, Peers: c.Peer,
 		Socket: c.Socket, OpsSocket: c.Ops, AccountsSocket: c.Accounts,
 		Endpoint: service.Endpoint(c.endpointFlags), Syslog: kmsserver.Syslog(c.Audit), Backups: backups.Schedule(c.Backups),
 		Limits: keyring.Limits(c.Limits), Version: version, Stdout: env.out, Stderr: env.err,

@@ -211,6 +211,8 @@ type Identity struct {
 	URL            string `toml:"url" doc:"Public URL of that listener, such as \"https://id.example.org:8446\". It is the OAuth issuer, and requires server.url. Empty disables the OAuth endpoints."`
 	CertFile       string `toml:"cert_file" doc:"Certificate chain (PEM) of that listener. The identity service reads it, and reloads it when it changes. Empty selects the self-signed identity/https/cert.pem in server.data_dir."`
 	KeyFile        string `toml:"key_file" doc:"Private key (PEM) of that certificate. Only the identity service should be able to read it."`
+
+	VerifierTokenFile string `toml:"verifier_token_file" doc:"File with a token of at least 16 characters, which the child identity service reads. A KMS must then present it on that listener to read account status and revocations. If empty, they need no credential."`
 }
 
 // TLS selects the HTTPS certificate.

@@ -11,6 +11,9 @@ func (c Config) validateIdentityListener(wrong func(key, format string, args ...
 	if (i.CertFile == "") != (i.KeyFile == "") {
 		wrong("identity.cert_file", "set it together with identity.key_file")
 	}
+	if i.VerifierTokenFile != "" && (i.Folder != "" || i.RelayTokenFile != "") {
+		wrong("identity.verifier_token_file", "it applies to the child identity service; give a separate one --verifier-token-file")
+	}
 	if i.Listen == "" {
 		if i.URL != "" || i.CertFile != "" {
 			wrong("identity.listen", "required by identity.url and identity.cert_file")

@@ -28,6 +28,8 @@ type Config struct {
 	URL string
 	// Client reaches it. Its line must be trusted, by being a socket of this machine or by TLS, unless Keys are given.
 	Client *http.Client
+	// Token, if set, is sent as the bearer token of each request.
+	Token string
 	// Keys are those that are known beforehand. Empty: those of the first answer are believed.
 	Keys []ed25519.PublicKey
 	// Keep is a file for what was read last, which counts after a restart until the issuer is reached again. Empty: none.
@@ -376,6 +378,9 @@ func (f *Follower) get(ctx context.Context, path string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, f.cfg.URL+path, nil)
 	if err != nil {
 		return "", fmt.Errorf("issuer: %w", err)
+	}
+	if f.cfg.Token != "" {
+		request.Header.Set("Authorization", "Bearer "+f.cfg.Token)
 	}
 	response, err := f.cfg.Client.Do(request)
 	if err != nil {

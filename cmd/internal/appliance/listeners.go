@@ -19,7 +19,9 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -69,6 +71,8 @@ func (a *appliance) openListeners(context.Context) error {
 	if a.identity != nil {
 		a.identity.Child = a.services.Child("identity")
 		a.group.Go("identity", a.identity.Follower.Run)
+		holds := identitylink.Holds{View: a.core.database.View, IsHeld: retention.IsUserHeld}
+		a.group.Go("hold checks", func(ctx context.Context) error { return a.identity.AnswerHoldChecks(ctx, holds) })
 		a.group.Go("minimum encryption", func(ctx context.Context) error { return a.identity.Accounts.EnforceMinimums(ctx, a.meetings.Service) })
 	}
 	a.group.Go("database monitor", a.core.database.Run)

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/identity"
 	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/httptunnel"
@@ -41,6 +42,7 @@ type Config struct {
 	MaxConnectionsPerSource int    // to Listen; 0: no limit
 	ListenCert, ListenKey   string // PEM files; empty: those of Endpoint
 	SelfSigned              bool   // Listen may do without either
+	VerifierTokenFile       string // empty: revocations, and on Listen the status list, need no credential
 	URL, ApplianceURL       string // the OAuth issuer and the origin of its pages; empty: no OAuth endpoints
 
 	Endpoint service.Endpoint
@@ -48,10 +50,12 @@ type Config struct {
 	Version  string
 
 	Stdout, Stderr io.Writer
+
+	verifierToken string // set by applyDefaults
 }
 
 // applyDefaults fills in the optional paths and validates the options.
-func (c *Config) applyDefaults() error {
+func (c *Config) applyDefaults() (err error) {
 	c.SocketDir = cmp.Or(c.SocketDir, datadir.IdentitySockets(c.Data))
 	c.AdminSocket = cmp.Or(c.AdminSocket, filepath.Join(c.Data, datadir.IdentityAdminSocket))
 	if c.Listen != "" && c.Endpoint.Cert == "" && c.ListenCert == "" && !c.SelfSigned {
@@ -62,6 +66,9 @@ func (c *Config) applyDefaults() error {
 	}
 	if c.MaxConnectionsPerSource < 0 {
 		return errors.New("identity: --max-connections-per-source must be 0 (no limit) or more")
+	}
+	if c.verifierToken, err = servicelink.LoadToken("identity: --verifier-token-file", c.VerifierTokenFile); err != nil {
+		return err
 	}
 	return c.Endpoint.Validate()
 }
@@ -127,6 +134,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		}
 	}
 	public := tokens.RestrictStatus(svc, strings.TrimSpace(string(relayToken)))
+	if c.verifierToken != "" {
+		public = tokens.RestrictRevocations(public, strings.TrimSpace(string(relayToken)))
+	}
 	channelServer, err := sealed.New(sealed.Config{
 		Answer: func(ctx context.Context, text []byte) []byte { return httptunnel.Answer(ctx, public, text) }, Log: log,
 	}, identities)
@@ -160,7 +170,7 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 		return err
 	}
 	public := filepath.Join(c.SocketDir, datadir.IdentitySocket)
-	if err := p.ServeSocket(public, svc.Open()); err != nil {
+	if err := p.ServeSocket(public, tokens.AdmitAppliance(svc.Open())); err != nil {
 		return err
 	}
 	if err := os.Chmod(public, 0o666); err != nil { // every request authenticates itself
@@ -179,7 +189,13 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 		return err
 	}
 	if c.Listen != "" {
-		if err := c.serveHTTPS(group, tokens.OmitRoles(identity.WithOAuth(svc, svc)), log); err != nil {
+		handler := tokens.OmitRoles(identity.WithOAuth(svc, svc))
+		if c.verifierToken != "" {
+			handler = tokens.RestrictToVerifiers(handler, c.verifierToken)
+		} else {
+			log.Warn("the HTTPS listener serves the IDs of disabled and deleted accounts without authentication", "hint", "set --verifier-token-file or identity.verifier_token_file")
+		}
+		if err := c.serveHTTPS(group, handler, log); err != nil {
 			return err
 		}
 	}

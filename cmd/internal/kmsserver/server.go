@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/enrollment"
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/internal/certfile"
+	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
@@ -44,6 +45,7 @@ type Config struct {
 	Data, Domain, Database string
 	Unseal                 UnsealConfig
 	Identity, Issuers      string            // the source of user tokens; at most one is set
+	IdentityTokenFile      string            // has the verifier token of Identity
 	PeerRoots              string            // PEM file
 	Peers                  map[string]string // appliance URL by domain
 
@@ -236,8 +238,12 @@ func (c Config) loadUsers(signedOut func(user, device string), keysChanged func(
 	if c.Identity == "" {
 		return access.LoadIssuerFile(c.Issuers, keysChanged, log)
 	}
+	verifierToken, err := servicelink.LoadToken("kms: --identity-token-file", c.IdentityTokenFile)
+	if err != nil {
+		return nil, err
+	}
 	return access.FollowIdentity(access.IdentityConfig{
-		Address: c.Identity, StateFile: filepath.Join(c.Data, "issuer"), SignedOut: signedOut, KeysChanged: keysChanged, Log: log,
+		Address: c.Identity, Token: verifierToken, StateFile: filepath.Join(c.Data, "issuer"), SignedOut: signedOut, KeysChanged: keysChanged, Log: log,
 	}), nil
 }
 

@@ -36,6 +36,9 @@ func describeIdentity(cfg config.Config, data string) supervisor.Descriptor {
 	if cfg.KMS.Domain != "" {
 		args = append(args, "--kms-roots="+LocateKMSRoots(cfg, data))
 	}
+	if file := cfg.Identity.VerifierTokenFile; file != "" {
+		args = append(args, "--verifier-token-file="+file)
+	}
 	args = append(args, listDirectoryPeerFlags(cfg)...)
 	return supervisor.Descriptor{
 		Service: supervisor.Service{

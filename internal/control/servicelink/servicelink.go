@@ -28,16 +28,28 @@ func LoadAuthorizer(key, file, domain string) (func(domain, presented string) bo
 	if file == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(file)
+	line, err := LoadToken(key, file)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", key, err)
-	}
-	line := strings.TrimSpace(string(text))
-	if len(line) < minTokenLength {
-		return nil, fmt.Errorf("%s: %s has %d characters; at least %d are required", key, file, len(line), minTokenLength)
+		return nil, err
 	}
 	bearer := token.NewBearer(line)
 	return func(claimed, presented string) bool { return bearer.Matches(presented) && claimed == domain }, nil
+}
+
+// LoadToken returns the bearer token in a file, or "" without a file. Errors name the option.
+func LoadToken(option, file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", option, err)
+	}
+	line := strings.TrimSpace(string(text))
+	if len(line) < minTokenLength {
+		return "", fmt.Errorf("%s: %s has %d characters; at least %d are required", option, file, len(line), minTokenLength)
+	}
+	return line, nil
 }
 
 // NewAdminProxy forwards admin API requests to a service, which authorizes them itself. The

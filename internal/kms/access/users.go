@@ -36,6 +36,7 @@ type Users interface {
 // IdentityConfig configures FollowIdentity.
 type IdentityConfig struct {
 	Address     string                    // https URL or Unix socket of the identity service
+	Token       string                    // its verifier token; empty: none
 	StateFile   string                    // keeps the service's last published state across restarts
 	SignedOut   func(user, device string) // called when a device is signed out
 	KeysChanged func()                    // called when a signing key is revoked
@@ -44,7 +45,7 @@ type IdentityConfig struct {
 
 // FollowIdentity admits users who are signed in at an identity service.
 func FollowIdentity(cfg IdentityConfig) Users {
-	follow := issuer.Config{URL: cfg.Address, Keep: cfg.StateFile, SignedOut: cfg.SignedOut, Withdrawn: cfg.KeysChanged, Log: cfg.Log}
+	follow := issuer.Config{URL: cfg.Address, Token: cfg.Token, Keep: cfg.StateFile, SignedOut: cfg.SignedOut, Withdrawn: cfg.KeysChanged, Log: cfg.Log}
 	if !strings.HasPrefix(cfg.Address, "https://") {
 		follow.URL, follow.Client = "http://identity", &http.Client{Transport: unixsock.Transport(cfg.Address)}
 	}

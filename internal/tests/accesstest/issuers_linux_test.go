@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/lab/messaginglab"
 	"github.com/sotto-edge/sotto/internal/lab/must"
 	"github.com/sotto-edge/sotto/internal/lab/suite"
+	"github.com/sotto-edge/sotto/internal/rpc"
 )
 
 // issuerLab is an installation whose second administrator, Bob, is about to leave.
@@ -170,4 +171,16 @@ func TestRecreatedSCIMUserKeepsConversations(t *testing.T) {
 		return err
 	}
 	must.Eventually(t, func() error { return l.readAs("", signIn, space.ID(), sent) })
+}
+
+func TestHoldKeepsNameOfLeaver(t *testing.T) {
+	t.Parallel()
+	l, ctx := startIssuerLab(t), t.Context()
+	officer := must.Get(l.SignUp(ctx, "Olga", "compliance"))(t).Identity()
+	bob := must.Get(l.bob.Identity().Session(ctx))(t).User.ID
+	appliance, hold := rpc.Client{Send: officer.Appliance(l.Transport).RoundTrip}, l.URL+"/api/v1/messaging/holds/matter"
+	must.Succeed(t, appliance.Call(ctx, http.MethodPut, hold, map[string][]string{"accounts": {l.bob.Account()}}, nil))
+	l.expectCtl("deleted", "users", "remove", l.Email("Bob"))
+	l.expectStatus("erasing a held name", officer.Do(ctx, http.MethodDelete, "/v1/custodians/"+bob, nil, nil), http.StatusConflict)
+	l.expectCtl("erased", "users", "forget", "--force", bob)
 }

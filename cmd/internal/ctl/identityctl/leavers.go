@@ -18,7 +18,7 @@ type usersForget struct {
 // Run erases the name of a deleted account.
 func (v usersForget) Run(c *Client) error {
 	id := url.PathEscape(v.ID)
-	if !v.Force {
+	if !v.Force { // the service checks too, unless it or the appliance is of an earlier release
 		var status struct{ Held bool }
 		admin, err := c.ConnectAdmin()
 		if err == nil {
@@ -30,7 +30,7 @@ func (v usersForget) Run(c *Client) error {
 			return errors.New("ctl: the account is under a legal hold; release it first")
 		}
 	}
-	return c.callIdentity(http.MethodDelete, "/custodians/"+id, nil, nil, ctl.PrintLine("erased"))
+	return c.callIdentity(http.MethodDelete, fmt.Sprintf("/custodians/%s?force=%t", id, v.Force), nil, nil, ctl.PrintLine("erased"))
 }
 
 // reduceAccess changes or deletes an account, and names the programs that have stopped with it.

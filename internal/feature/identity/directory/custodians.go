@@ -42,25 +42,59 @@ func findCustodian(tx *store.Tx, id string) (core.Account, error) {
 	return core.FindAccount(tx, id)
 }
 
-func (d *Service) eraseName(ctx context.Context, id string) error {
+type eraseNameIn struct {
+	route.IDPath
+	Force bool `query:"force" doc:"Do not check for a legal hold. Only on the operator socket."`
+}
+
+func findRemoved(tx *store.Tx, c *core.Caller, id string) (core.Account, error) {
+	a, err := core.QueryOne(tx, getRemoved, core.ScanAccount, id)
+	if _, foreign := c.ResolveScope(a.Organisation); errors.Is(err, store.ErrNone) || foreign != nil {
+		err = core.NotFound("deleted account")
+	}
+	return a, err
+}
+
+// checkErasure authorizes the caller first, so that others learn nothing of holds.
+func (d *Service) checkErasure(ctx context.Context, in *eraseNameIn) error {
+	c := core.CallerOf(ctx)
+	err := d.core.View(ctx, func(tx *store.Tx) (err error) {
+		if err = c.Reauthorize(tx, policy.Discovery); err == nil {
+			_, err = findRemoved(tx, c, in.ID)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case !in.Force:
+		return holdChecker{d.core}.requireNoHold(ctx, in.ID)
+	case !c.Operator:
+		return problem.New(http.StatusForbidden, "force requires the operator socket", "")
+	}
+	return nil
+}
+
+func (d *Service) eraseName(ctx context.Context, in *eraseNameIn) error {
+	if err := d.checkErasure(ctx, in); err != nil {
+		return d.core.ReportError(ctx, err)
+	}
 	return d.core.UpdateAsCaller(ctx, policy.Discovery, func(tx *store.Tx, c *core.Caller) (core.Entry, error) {
-		a, err := core.QueryOne(tx, getRemoved, core.ScanAccount, id)
-		if _, foreign := c.ResolveScope(a.Organisation); errors.Is(err, store.ErrNone) || foreign != nil {
-			err = core.NotFound("deleted account")
-		}
+		a, err := findRemoved(tx, c, in.ID)
 		if err == nil {
-			err = accounts.EraseName(tx, id)
+			err = accounts.EraseName(tx, in.ID)
 		}
-		return c.NewEntry("account.forget", a.Organisation, id), err
+		return c.NewEntry("account.forget", a.Organisation, in.ID), err
 	})
 }
 
 // registerCustodians serves the directory of compliance officers. It includes disabled and deleted
 // accounts, because legal holds and eDiscovery often concern former employees.
 func (d *Service) registerCustodians(api huma.API) {
+	holdChecker{d.core}.register(api)
 	officer := route.Needs{Level: route.SignedIn, Right: policy.Discovery}
-	huma.Register(api, route.Describe("forget-custodian", http.MethodDelete, "/v1/custodians/{id}", "Erase the name and address of a deleted account (compliance officers)", route.Needs{Level: route.SignedInOrOperator}, 204, 403, 404),
-		func(ctx context.Context, in *route.IDPath) (*route.Empty, error) { return nil, d.eraseName(ctx, in.ID) })
+	huma.Register(api, route.Describe("forget-custodian", http.MethodDelete, "/v1/custodians/{id}", "Erase the name and address of a deleted account (compliance officers)", route.Needs{Level: route.SignedInOrOperator}, 204, 403, 404, 409),
+		func(ctx context.Context, in *eraseNameIn) (*route.Empty, error) { return nil, d.eraseName(ctx, in) })
 	huma.Register(api, route.Describe("search-custodians", http.MethodGet, "/v1/custodians", "Find active, disabled and deleted accounts (compliance officers)", officer, 200, 400),
 		func(ctx context.Context, in *struct {
 			Search string `query:"search" maxLength:"254" doc:"Substring of a name or email address."`

@@ -112,7 +112,8 @@ func Open(cfg config.Config, dir string, tokens *signaling.Tokens, log *slog.Log
 	return l, nil
 }
 
-// statusTransport authenticates the requests for account status to a remote identity service.
+// statusTransport authenticates the requests for account status and revocations to a remote
+// identity service.
 type statusTransport struct {
 	next       http.RoundTripper
 	relayToken string
@@ -120,7 +121,7 @@ type statusTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t statusTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if strings.HasPrefix(r.URL.Path, issuer.StatusPath) {
+	if strings.HasPrefix(r.URL.Path, issuer.StatusPath) || r.URL.Path == issuer.NewsPath {
 		r = r.Clone(r.Context())
 		r.Header.Set("Authorization", "Bearer "+t.relayToken)
 	}

@@ -13,20 +13,55 @@ import (
 // RestrictStatus serves the status routes only to an appliance that presents the relay token, and
 // to nobody if that is empty. It is for the secure channel, which anyone can open.
 func RestrictStatus(next http.Handler, relayToken string) http.Handler {
-	bearer := token.NewBearer(relayToken)
+	return requireToken(next, AdmitAppliance(next), issuer.StatusPath, relayToken, "the account status requires the relay token")
+}
+
+// RestrictRevocations is RestrictStatus for the revocation list, which names recent leavers.
+func RestrictRevocations(next http.Handler, relayToken string) http.Handler {
+	return requireToken(next, next, issuer.NewsPath, relayToken, "the revocation list requires the relay token")
+}
+
+// RestrictToVerifiers serves the status routes and the revocation list only to callers that present
+// the verifier token. It is for the HTTPS listener.
+func RestrictToVerifiers(next http.Handler, verifierToken string) http.Handler {
+	for _, prefix := range []string{issuer.StatusPath, issuer.NewsPath} {
+		next = requireToken(next, next, prefix, verifierToken, "this route requires the verifier token")
+	}
+	return next
+}
+
+// requireToken passes requests below prefix to admitted if they have the bearer token, and all
+// requests for other paths to next.
+func requireToken(next, admitted http.Handler, prefix, secret, refusal string) http.Handler {
+	bearer := token.NewBearer(secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, issuer.StatusPath) && (relayToken == "" || !bearer.Matches(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))) {
-			problem.New(http.StatusForbidden, "the account status requires the relay token", "").Write(w)
-			return
+		switch {
+		case !strings.HasPrefix(r.URL.Path, prefix):
+			next.ServeHTTP(w, r)
+		case secret != "" && bearer.Matches(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")):
+			admitted.ServeHTTP(w, r)
+		default:
+			problem.New(http.StatusForbidden, refusal, "").Write(w)
 		}
-		next.ServeHTTP(w, r)
 	})
 }
+
+type applianceKey struct{}
+
+// AdmitAppliance treats all callers of the status routes as the appliance. It is for the local socket.
+func AdmitAppliance(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), applianceKey{}, true)))
+	})
+}
+
+// IsAppliance reports whether a request to a status route has passed AdmitAppliance.
+func IsAppliance(ctx context.Context) bool { return ctx.Value(applianceKey{}) != nil }
 
 type omitRolesKey struct{}
 
 // OmitRoles serves the status routes without present and lost roles. It is for the HTTPS listener,
-// where a remote KMS has no credential and needs no roles.
+// where a remote KMS needs no roles.
 func OmitRoles(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), omitRolesKey{}, true)))

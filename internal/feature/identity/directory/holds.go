@@ -1,0 +1,123 @@
+package directory
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/internal/feature/identity/core"
+	"github.com/sotto-edge/sotto/internal/feature/identity/holdcheck"
+	"github.com/sotto-edge/sotto/internal/feature/identity/input"
+	"github.com/sotto-edge/sotto/internal/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
+	"github.com/sotto-edge/sotto/internal/id"
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+const (
+	holdCheckTimeout = 5 * time.Second
+	holdPollInterval = 50 * time.Millisecond
+	// checkerCounter is positive once an appliance has asked for checks.
+	checkerCounter = "hold checker"
+)
+
+var (
+	insertHoldCheck  = core.Domain.Query(`INSERT INTO id_hold_check (id, account, expires) VALUES (?, ?, ?)`)
+	deleteHoldChecks = core.Domain.Query(`DELETE FROM id_hold_check WHERE id = ? OR expires <= ?`)
+	listHoldChecks   = core.Domain.Query(`SELECT id, account FROM id_hold_check WHERE NOT answered LIMIT ?`)
+	answerHoldCheck  = core.Domain.Query(`UPDATE id_hold_check SET answered = TRUE, held = ? WHERE id = ? AND NOT answered`)
+	getHoldAnswer    = core.Domain.Query(`SELECT answered, held FROM id_hold_check WHERE id = ?`)
+)
+
+// holdChecker asks the appliance about legal holds. The checks pass through the database, because
+// only the appliance opens requests, and it may reach another instance of the service.
+type holdChecker struct{ core *core.Core }
+
+// requireNoHold fails if a hold covers an account or the appliance does not answer. It succeeds if
+// no appliance has ever asked for checks.
+func (h holdChecker) requireNoHold(ctx context.Context, account string) error {
+	checkers, err := core.Read(ctx, h.core, func(tx *store.Tx) (int64, error) { return core.ReadCounter(tx, checkerCounter) })
+	if err != nil || checkers == 0 {
+		return err
+	}
+	check := id.Secret()
+	if err := h.core.Update(ctx, func(tx *store.Tx) error {
+		if _, err := tx.Exec(insertHoldCheck, check, account, store.Micros(h.core.Now().Add(time.Hour))); err != nil {
+			return err
+		}
+		return h.core.PublishChange(tx, "", "")
+	}); err != nil {
+		return err
+	}
+	err = h.awaitAnswer(ctx, check)
+	_ = h.core.Update(ctx, func(tx *store.Tx) error { // otherwise a later check deletes it
+		_, err := tx.Exec(deleteHoldChecks, check, store.Micros(h.core.Now()))
+		return err
+	})
+	return err
+}
+
+func (h holdChecker) awaitAnswer(ctx context.Context, check string) error {
+	waiting, cancel := context.WithTimeout(ctx, holdCheckTimeout)
+	defer cancel()
+	for run.Sleep(waiting, holdPollInterval) {
+		var answered, held bool
+		err := h.core.View(ctx, func(tx *store.Tx) error { return tx.One(getHoldAnswer, []any{check}, &answered, &held) })
+		if held {
+			return problem.Coded(http.StatusConflict, "legal_hold", "the account is under a legal hold", "release the hold first")
+		} else if err != nil || answered {
+			return err
+		}
+	}
+	return problem.New(http.StatusServiceUnavailable, "the appliance has not answered whether a legal hold covers the account", "try again when the appliance and its database are running")
+}
+
+func (h holdChecker) register(api huma.API) {
+	huma.Register(api, route.Describe("answer-hold-checks", http.MethodPost, holdcheck.Path, "Answer checks for legal holds, and get the open ones (the appliance)", route.Needs{}, 200, 400, 403),
+		func(ctx context.Context, in *route.Body[holdcheck.HoldAnswers]) (*route.Body[holdcheck.HoldChecks], error) {
+			if !tokens.IsAppliance(ctx) {
+				return nil, problem.New(http.StatusForbidden, "only the appliance answers checks for legal holds", "")
+			}
+			var open holdcheck.HoldChecks
+			err := h.core.Update(ctx, func(tx *store.Tx) (err error) {
+				if err = storeHoldAnswers(tx, in.Body); err == nil {
+					open, err = readHoldChecks(tx)
+				}
+				return err
+			})
+			return route.Respond(open, h.core.ReportError(ctx, err))
+		})
+}
+
+func storeHoldAnswers(tx *store.Tx, answers holdcheck.HoldAnswers) error {
+	for check, held := range answers.Held {
+		if !input.IsStorable(check) {
+			return problem.New(http.StatusBadRequest, "the ID of a check must be UTF-8 text", "")
+		}
+		if _, err := tx.Exec(answerHoldCheck, held, check); err != nil {
+			return err
+		}
+	}
+	checkers, err := core.ReadCounter(tx, checkerCounter)
+	if err == nil && checkers == 0 {
+		_, err = core.IncrementCounter(tx, checkerCounter)
+	}
+	return err
+}
+
+func readHoldChecks(tx *store.Tx) (holdcheck.HoldChecks, error) {
+	type check struct{ id, account string }
+	checks, err := store.All(tx, listHoldChecks, []any{holdcheck.MaxChecks}, func(row store.Row) (c check, err error) {
+		err = row.Scan(&c.id, &c.account)
+		return c, err
+	})
+	open := holdcheck.HoldChecks{Accounts: map[string]string{}}
+	for _, c := range checks {
+		open.Accounts[c.id] = c.account
+	}
+	return open, err
+}
