@@ -82,7 +82,7 @@ test('a reset opens no history until it is confirmed', { timeout: 600_000 }, asy
 
   await t.test('the SDK shows the code, confirms it on an earlier device, and confirms itself', async () => {
     const openApplication = async () => {
-      const page = await (await lab.browser.newContext({ ignoreHTTPSErrors: true })).newPage()
+      const { page } = await openDevice()
       await page.goto(siteOrigin)
       return page
     }

@@ -74,13 +74,13 @@ export class Identity {
     const nonce = headers['dpop-nonce'];
     if (nonce) this.nonce = nonce;
     if (status < 400) return body as T;
-    const { code = 'internal', detail = '' } = (body ?? {}) as Problem;
+    const { code } = (body ?? {}) as Problem;
     if (code === 'use_dpop_nonce' && nonce && request.device) {
       const again = await this.send(method, path, request);
       if (again.status < 400) return again.body as T;
       throw refusal(again);
     }
-    throw refusal({ status, headers, body: { code, detail } });
+    throw refusal({ status, headers, body });
   }
 
   close(): void {
