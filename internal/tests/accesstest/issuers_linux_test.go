@@ -174,6 +174,7 @@ func TestRecreatedSCIMUserKeepsConversations(t *testing.T) {
 }
 
 func TestHoldKeepsNameOfLeaver(t *testing.T) {
+	suite.Require(t, suite.Access)
 	t.Parallel()
 	l, ctx := startIssuerLab(t), t.Context()
 	officer := must.Get(l.SignUp(ctx, "Olga", "compliance"))(t).Identity()

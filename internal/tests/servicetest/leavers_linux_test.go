@@ -35,18 +35,23 @@ func TestRemoteIdentityProtectsLeavers(t *testing.T) {
 	const secret = "verifier-0123456789"
 	relayToken, verifierToken := lab.WriteFile(t, "relay", "relay-0123456789abcdef"), lab.WriteFile(t, "verifier", secret+"\n")
 	must.Get(known.Load(known.Config{Service: channel.ServiceIdentity, Dir: data, Domain: "example.org"}))(t)
-	l := newIdentityLab(t, lab.Config{DataDir: dir, TOML: fmt.Sprintf("kms.domain = 'example.org'\nidentity = {domain = 'example.org', relay_token_file = %q, roots_file = %q}", relayToken, known.CertificateFile(data))})
+	l := newIdentityLab(t, lab.Config{DataDir: dir, TOML: fmt.Sprintf("kms = {domain = 'example.org', relay_token_file = %[1]q}\nidentity = {domain = 'example.org', relay_token_file = %[1]q, roots_file = %[2]q}", relayToken, known.CertificateFile(data))})
 	service := serveIdentity(t, remote, "--relay", strings.Replace(l.URL, "https:", "wss:", 1), "--relay-roots", tlscert.CertFile(datadir.TLS(dir)),
 		"--relay-token-file", relayToken, "--listen", listen, "--listen-self-signed", "--verifier-token-file", verifierToken)
 	service.AwaitOutput(t, "connected to relay")
-	operator := rpc.Client{Send: unixsock.Transport(filepath.Join(data, datadir.IdentityAdminSocket)).RoundTrip, MaxResponseBytes: 1 << 16}
-	signUp := func(name string, roles ...string) (*identity.Client, string) {
-		var invitation wire.Invitation
-		must.Succeed(t, operator.Call(ctx, http.MethodPost, "http://identity/v1/invitations", wire.Invite{Email: name + "@example.org", Roles: roles}, &invitation))
+	socket := filepath.Join(data, datadir.IdentityAdminSocket)
+	operator := rpc.Client{Send: unixsock.Transport(socket).RoundTrip}
+	must.Get(l.newDevice(t).SignUp(ctx, wire.SignUp{Email: "alice@example.org", Name: "Alice", Password: appliancelab.Password, Code: appliancelab.ClaimCode.FindString(service.Output())}))(t)
+	signUp := func(name, role string) (*identity.Client, string) {
+		email := name + "@example.org"
+		status, out, errs := l.RunCtl(t, "--identity-socket", socket, "users", "invite", email, "--role", role)
+		if status != 0 {
+			t.Fatal(errs)
+		}
 		device := l.newDevice(t)
-		return device, must.Get(device.SignUp(ctx, wire.SignUp{Email: invitation.Email, Name: name, Password: appliancelab.Password, Code: invitation.Code}))(t).User.ID
+		return device, must.Get(device.SignUp(ctx, wire.SignUp{Email: email, Name: name, Password: appliancelab.Password, Code: strings.Fields(out)[1]}))(t).User.ID
 	}
-	officer, _ := signUp("olga", "admin", "compliance")
+	officer, _ := signUp("olga", "compliance")
 	addLeaver := func(name string) string {
 		_, id := signUp(name, "member")
 		must.Succeed(t, operator.Call(ctx, http.MethodDelete, "http://identity/v1/users/"+id, nil, nil))
