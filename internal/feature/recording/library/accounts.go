@@ -169,7 +169,7 @@ func (a accountAPI) list(c call, in entryQuery) (any, error) {
 }
 
 func (a accountAPI) describeEntry(ctx context.Context, tx *store.Tx, e catalog.Entry, account string) (v entryView, err error) {
-	if e, err = a.resolveState(tx, e); err != nil {
+	if e, err = a.states.resolveState(tx, e); err != nil {
 		return v, err
 	}
 	v = entryView{
@@ -342,7 +342,7 @@ func (a accountAPI) retry(c call, in retryRequest) (any, error) {
 		if err != nil {
 			return err
 		}
-		if a.findMissingFiles(e, all) == reasonFilesMissing {
+		if a.states.findMissingFiles(e, all) == reasonFilesMissing {
 			return fmt.Errorf("%w: the files of the recording are missing", admin.ErrRefused)
 		}
 		if e.State == catalog.StateFailed || e.State == catalog.StatePreparing && e.Reason != "" || gone && e.State == catalog.StateReady && e.Video == video.ID {

@@ -96,6 +96,7 @@ type Library struct {
 	cfg       Config
 	index     index
 	storage   storage
+	states    stateResolver
 	inventory *inventory
 	queue     *renderQueue
 	exporter  *exporter
@@ -105,6 +106,7 @@ type Library struct {
 // New returns a Library. The caller runs its Parts.
 func New(cfg Config) *Library {
 	l := &Library{cfg: cfg, database: database{cfg.Database}, peers: peerClient{cfg.Cluster}, index: index{dir: cfg.Directory}, storage: storage{cfg.Directory, cfg.Bucket}}
+	l.states = stateResolver{hasBucket: cfg.Bucket != nil, hasRenderer: cfg.Renderer != nil}
 	l.inventory, l.queue, l.exporter = newInventory(l), newRenderQueue(l), newExporter(l)
 	l.Intake = &Intake{database: l.database, directory: cfg.Directory, inventory: l.inventory, queue: l.queue}
 	l.Close = func() error { l.exporter.close(); return nil }
@@ -177,7 +179,7 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	var videos map[string]admin.EncryptedVideoState
 	if err := l.view(ctx, func(tx *store.Tx) (err error) {
 		if registered, err = catalog.ListDirectories(tx, rooms); err == nil {
-			videos, err = l.findEncryptedVideos(tx, registered)
+			videos, err = l.states.findEncryptedVideos(tx, registered)
 		}
 		return err
 	}); err != nil {

@@ -4,25 +4,9 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
-	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 )
-
-// findMissingFiles returns the reason why an entry has lost its files, or "". It is not stored, so
-// the entry is whole again as soon as the files are copied back.
-func (l *Library) findMissingFiles(e catalog.Entry, all catalog.Recording) string {
-	hasCopy := func(d catalog.Directory) bool { return d.HasCopy(l.cfg.Bucket != nil) }
-	switch {
-	case slices.ContainsFunc(all, func(d catalog.Directory) bool { return d.ID == e.Video && hasCopy(d) }):
-		return ""
-	case !slices.ContainsFunc(all.ListParts(), hasCopy):
-		return reasonFilesMissing
-	case e.State == catalog.StateReady:
-		return reasonVideoMissing
-	}
-	return ""
-}
 
 // readsLocally reports whether this node reads a directory from its disk or the bucket, and not from
 // another node.
