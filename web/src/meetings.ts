@@ -152,7 +152,7 @@ export class Meetings {
   /** A link that makes others hosts. */
   async copyHostLink(room = this.app.state.room): Promise<void> {
     try {
-      await sendWithHostToken(room, (token) => joinToken(room, '', token)); // it may have been revoked
+      if (this.account) await sendWithHostToken(room, (token) => joinToken(room, '', token)); // it may have been revoked
     } catch (e) {
       return this.app.problem(failureOf(e).code);
     }
