@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/client/kms"
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -70,6 +71,14 @@ func (l *changeLog) findAdder(account string) string {
 	return ""
 }
 
+// isLeaver reports whether the last change of an account is a removal, or a return from a suspension.
+func (l *changeLog) isLeaver(account string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	changes := l.byAccount[account]
+	return len(changes) > 0 && (changes[len(changes)-1].Removed || changes[len(changes)-1].Actor == "")
+}
+
 // attributeNotice replaces the sender of a notice, who may only have repaired the appliance's list,
 // with the members who made the changes at the KMS.
 func (l *changeLog) attributeNotice(m *Message) {
@@ -81,6 +90,9 @@ func (l *changeLog) attributeNotice(m *Message) {
 		actor := reporter
 		if account != reporter || m.Kind == Joined { // a foreign account leaves by itself, though a member then tells the KMS
 			actor = cmp.Or(findActor(l.byAccount[account], m.Kind == Left, m.Created), reporter)
+		}
+		if actor == wire.NameUnknownSender(wire.DomainOf(actor)) {
+			actor = account
 		}
 		if m.ChangedBy[account] = actor; i == 0 {
 			m.Sender = actor

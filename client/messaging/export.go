@@ -166,11 +166,11 @@ func (e *exporter) writeMessages(ctx context.Context, space *Space, summary *exp
 		if err := e.client.api.call(ctx, http.MethodGet, path, nil, &page); err != nil {
 			return err
 		}
-		for _, stored := range page.Messages {
-			m, err := space.decrypt(ctx, stored)
-			if err != nil {
-				return err
-			}
+		messages, err := space.newDecrypter().decryptAll(ctx, page.Messages)
+		if err != nil {
+			return err
+		}
+		for _, m := range messages {
 			record := e.convertMessage(m)
 			if err := encoder.Encode(record); err != nil {
 				return err

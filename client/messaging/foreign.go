@@ -51,11 +51,11 @@ func (w *Watcher) resyncLater() {
 	}
 }
 
-// completeDepartures removes at the KMS the foreign accounts that have left, which rotates the key.
+// completeDepartures removes at the KMS the accounts that have left, which rotates the key.
 // It returns those that it removed; a refusal leaves the work to a moderator.
 func (m Members) completeDepartures(ctx context.Context, departed []string) (removed []string) {
 	for _, account := range departed {
-		if wire.DomainOf(account) != m.space.domain && !m.space.client.isForeign(m.space.domain) && m.deauthorize(ctx, account) == nil {
+		if !m.space.client.isForeign(m.space.domain) && m.deauthorize(ctx, account) == nil {
 			removed = append(removed, account)
 		}
 	}

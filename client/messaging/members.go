@@ -49,7 +49,17 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	if err := m.space.client.api.call(ctx, http.MethodGet, m.space.path()+"/members", nil, &routed); err != nil {
 		return nil, err
 	}
-	removed := m.completeDepartures(ctx, routed.Departed)
+	isLocal := func(account string) bool { return wire.DomainOf(account) == m.space.domain }
+	if slices.ContainsFunc(routed.Departed, isLocal) {
+		if err := m.space.changes.refresh(ctx, m.space.client.keys.kms, m.space.resource); err != nil {
+			return nil, err
+		}
+	}
+	// The KMS must confirm a local account as a leaver, or the appliance could have any member removed.
+	departed := slices.DeleteFunc(routed.Departed, func(account string) bool {
+		return isLocal(account) && (m.space.peer != "" || account == m.space.client.account || !m.space.changes.isLeaver(account))
+	})
+	removed := m.completeDepartures(ctx, departed)
 	resource, err := m.space.fetchResource(ctx)
 	if err != nil {
 		return nil, err
@@ -67,7 +77,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	for _, a := range resource.Authorizations {
 		account, moderator := accountOf(a), a.Role == kmswire.Moderator
 		known, ok := unmatched[account]
-		if !ok && !slices.Contains(routed.Departed, account) || ok && moderator && known.Role != wire.Moderator {
+		if !ok && !slices.Contains(departed, account) || ok && moderator && known.Role != wire.Moderator {
 			repair.Add = append(repair.Add, wire.Member{Account: account, Role: string(a.Role)})
 		}
 		members = append(members, Member{account, moderator, known.Read, m.space.changes.findAdder(account)})
@@ -85,12 +95,12 @@ func (m Members) repair(ctx context.Context, change wire.MemberChange) {
 	if m.space.peer != "" || m.space.client.isForeign(m.space.domain) {
 		return
 	}
-	if len(change.Remove) > 0 { // alone, so that a refused addition cannot block it
-		change.Add = nil
-	} else if len(change.Add) == 0 {
-		return
+	// Removals go alone, so that a refused addition cannot block them.
+	for _, part := range []wire.MemberChange{{Epoch: change.Epoch, Remove: change.Remove}, {Epoch: change.Epoch, Add: change.Add}} {
+		if len(part.Remove)+len(part.Add) > 0 {
+			_ = m.space.client.api.do(ctx, http.MethodPatch, m.space.path()+"/members", part, nil)
+		}
 	}
-	_ = m.space.client.api.do(ctx, http.MethodPatch, m.space.path()+"/members", change, nil)
 }
 
 // Add adds accounts, named as such or by their addresses, which can then read the whole history.

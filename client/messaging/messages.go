@@ -74,10 +74,45 @@ func reactionsContext(resource, sender string, target Message) envelope.Context 
 	return envelope.Context{Purpose: envelope.ForReactions, Resource: resource, Sender: sender, Message: target.Sender + "/" + target.ID}
 }
 
-// decrypt fails only if the KMS cannot be asked.
-func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
+func isNotice(m wire.Message) bool { return m.Kind == wire.Joined || m.Kind == wire.Left }
+
+// decrypter turns the stored messages of a space into Messages.
+type decrypter struct {
+	client       *Client
+	changes      *changeLog
+	id, resource string
+}
+
+func (s *Space) newDecrypter() decrypter { return decrypter{s.client, s.changes, s.id, s.resource} }
+
+// decrypt is decryptAll for one message.
+func (d decrypter) decrypt(ctx context.Context, m wire.Message) (Message, error) {
+	messages, err := d.decryptAll(ctx, []wire.Message{m})
+	if err != nil {
+		return Message{}, err
+	}
+	return messages[0], nil
+}
+
+// decryptAll fails only if the KMS cannot be asked. It fetches the member changes once for all notices.
+func (d decrypter) decryptAll(ctx context.Context, stored []wire.Message) (messages []Message, err error) {
+	if slices.ContainsFunc(stored, isNotice) {
+		if err := d.changes.refresh(ctx, d.client.keys.kms, d.resource); err != nil {
+			return nil, err
+		}
+	}
+	messages = make([]Message, len(stored))
+	for i, m := range stored {
+		if messages[i], err = d.openMessage(ctx, m); err != nil {
+			return nil, err
+		}
+	}
+	return messages, nil
+}
+
+func (d decrypter) openMessage(ctx context.Context, m wire.Message) (Message, error) {
 	out := Message{
-		Space: s.id, Sequence: m.Sequence, Version: m.Version, ID: m.ID, Kind: Kind(m.Kind), Sender: m.Sender, Created: m.Created,
+		Space: d.id, Sequence: m.Sequence, Version: m.Version, ID: m.ID, Kind: Kind(m.Kind), Sender: m.Sender, Created: m.Created,
 		Thread: m.Thread, Replies: m.Replies, Revision: m.Revision, Deleted: m.DeletedBy != "",
 	}
 	if m.Kind != wire.Text {
@@ -85,15 +120,12 @@ func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
 	} else if m.Content == nil && !out.Deleted {
 		out.Err = fmt.Errorf("%w: the content is missing", ErrUnreadable)
 	}
-	if m.Kind == wire.Joined || m.Kind == wire.Left {
-		if err := s.changes.refresh(ctx, s.client.keys.kms, s.resource); err != nil {
-			return out, err
-		}
-		s.changes.attributeNotice(&out)
+	if isNotice(m) {
+		d.changes.attributeNotice(&out)
 	}
 	if m.Content != nil {
 		var content envelope.Message
-		switch err := s.client.keys.open(ctx, messageContext(s.resource, m), *m.Content, &content); {
+		switch err := d.client.keys.open(ctx, messageContext(d.resource, m), *m.Content, &content); {
 		case errors.Is(err, ErrUnreadable):
 			out.Err = err
 		case err != nil:
@@ -105,7 +137,7 @@ func (s *Space) decrypt(ctx context.Context, m wire.Message) (Message, error) {
 	}
 	for _, r := range m.Reactions {
 		var content envelope.Reactions
-		if err := s.client.keys.open(ctx, reactionsContext(s.resource, r.Sender, out), r.Content, &content); errors.Is(err, ErrUnreadable) {
+		if err := d.client.keys.open(ctx, reactionsContext(d.resource, r.Sender, out), r.Content, &content); errors.Is(err, ErrUnreadable) {
 			continue
 		} else if err != nil {
 			return out, err
@@ -139,7 +171,7 @@ func (s *Space) Send(ctx context.Context, draft Draft) (Message, error) {
 	}); err != nil {
 		return Message{}, err
 	}
-	return s.decrypt(ctx, stored)
+	return s.newDecrypter().decrypt(ctx, stored)
 }
 
 // Edit replaces the content of the account's own message; the draft's ID, Thread and Files are
@@ -154,7 +186,7 @@ func (s *Space) Edit(ctx context.Context, m Message, draft Draft) (Message, erro
 	}); err != nil {
 		return Message{}, err
 	}
-	return s.decrypt(ctx, stored)
+	return s.newDecrypter().decrypt(ctx, stored)
 }
 
 // Delete removes the content of the account's own message or, for a moderator, of any message.
@@ -179,7 +211,7 @@ func (s *Space) Message(ctx context.Context, sequence int64) (Message, error) {
 	if err := s.client.api.call(ctx, http.MethodGet, s.messagePath(sequence), nil, &stored); err != nil {
 		return Message{}, err
 	}
-	return s.decrypt(ctx, stored)
+	return s.newDecrypter().decrypt(ctx, stored)
 }
 
 // Page selects messages. The zero value selects the latest 50 that are not replies.
@@ -197,11 +229,8 @@ func (s *Space) History(ctx context.Context, page Page) (messages []Message, mor
 	if err := s.client.api.call(ctx, http.MethodGet, path, nil, &stored); err != nil {
 		return nil, false, err
 	}
-	messages = make([]Message, len(stored.Messages))
-	for i, m := range stored.Messages {
-		if messages[i], err = s.decrypt(ctx, m); err != nil {
-			return nil, false, err
-		}
+	if messages, err = s.newDecrypter().decryptAll(ctx, stored.Messages); err != nil {
+		return nil, false, err
 	}
 	return messages, stored.More, nil
 }

@@ -45,7 +45,7 @@ func (c *Client) Search(ctx context.Context, query Query) (Results, error) {
 	}
 	results := Results{Next: found.Next, Incomplete: found.Incomplete}
 	for _, hit := range found.Hits {
-		m, err := newSpace(c, wire.Space{ID: hit.Space, Domain: wire.DomainOf(c.account)}).decrypt(ctx, hit.Message)
+		m, err := newSpace(c, wire.Space{ID: hit.Space, Domain: wire.DomainOf(c.account)}).newDecrypter().decrypt(ctx, hit.Message)
 		if err != nil {
 			return Results{}, err
 		}

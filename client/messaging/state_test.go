@@ -35,7 +35,7 @@ func TestWatcherFollowsARestoredSpace(t *testing.T) {
 
 func TestMessageWithoutContentIsUnreadable(t *testing.T) {
 	for deletedBy, want := range map[string]error{"": ErrUnreadable, wire.DeletedByPolicy: nil} {
-		m, err := new(Space).decrypt(t.Context(), wire.Message{Kind: wire.Text, Sender: "u_bob@example.org", DeletedBy: deletedBy})
+		m, err := new(Space).newDecrypter().decrypt(t.Context(), wire.Message{Kind: wire.Text, Sender: "u_bob@example.org", DeletedBy: deletedBy})
 		if err != nil || !errors.Is(m.Err, want) {
 			t.Errorf("deleted by %q: got %v and %v, want %v", deletedBy, m.Err, err, want)
 		}

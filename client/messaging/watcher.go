@@ -319,13 +319,13 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 
 // queue reports all messages or, if the KMS cannot be asked, none.
 func (w *Watcher) queue(ctx context.Context, f *followed, messages []wire.Message, version int64) error {
+	decrypted, err := f.space.newDecrypter().decryptAll(ctx, messages)
+	if err != nil {
+		return err
+	}
 	events, sequence := make([]Event, len(messages)), f.Sequence
-	for i, m := range messages {
-		decrypted, err := f.space.decrypt(ctx, m)
-		if err != nil {
-			return err
-		}
-		events[i] = &MessageEvent{Space: f.space, Message: decrypted, New: m.Sequence > sequence}
+	for i, m := range decrypted {
+		events[i] = &MessageEvent{Space: f.space, Message: m, New: m.Sequence > sequence}
 		sequence = max(sequence, m.Sequence)
 	}
 	w.pending, f.Position = append(w.pending, events...), Position{version, sequence}

@@ -7,8 +7,8 @@
 //   - A pass compares the whole store with the whole status list, so it needs no cursor and catches
 //     up after downtime or a restore. Several nodes may share the store.
 //   - An account returns only on a fresh, signed answer that it is active.
-//   - While the identity service answers, a departure that it has acknowledged is applied before
-//     the next [Reconciler.CatchUp] returns.
+//   - While the identity service answers, a departure that it has acknowledged is applied to a space
+//     before the next [Reconciler.CatchUp] for that space returns. It does not wait for other spaces.
 package leaver
 
 import (
@@ -31,6 +31,10 @@ const (
 	// The status list does not announce that, because it has no record of such an account.
 	recheckInterval = 30 * time.Second
 )
+
+// ErrDeferred is returned by a Store that keeps some memberships of an active account suspended. The
+// next pass tries again.
+var ErrDeferred = errors.New("leaver: a membership cannot be restored yet")
 
 // Store holds memberships. Accounts are USER@DOMAIN, and both changes are idempotent.
 type Store interface {
@@ -61,16 +65,21 @@ type Reconciler struct {
 
 	suspended, resumed, failures, refused atomic.Int64
 
-	lock      chan struct{}   // guards the fields below; a waiter can give up
-	changed   <-chan struct{} // closed if the status list has changed since the last pass began
+	// applied is closed if the status list has changed since the last pass began, and nil during a pass.
+	applied atomic.Pointer[<-chan struct{}]
+	wake    run.Bell // makes Run start a pass
+
+	refreshLock chan struct{} // guards checkedAt
+	checkedAt   time.Time     // a CatchUp that began earlier need not ask the identity service
+
+	// Only Run uses these fields.
 	unknown   map[string]bool // members that the identity service has no record of
 	returning []string        // suspended accounts that are not leavers, and have yet to be looked up
-	checkedAt time.Time       // a CatchUp that began earlier need not ask the identity service
 }
 
 // New returns a Reconciler.
 func New(directory *Directory, store Store, log *slog.Logger) *Reconciler {
-	r := &Reconciler{directory: directory, store: store, log: log, lock: make(chan struct{}, 1), unknown: map[string]bool{}}
+	r := &Reconciler{directory: directory, store: store, log: log, refreshLock: make(chan struct{}, 1), unknown: map[string]bool{}}
 	r.stale.Store(true)
 	return r
 }
@@ -85,8 +94,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	backoff := run.Backoff{Shortest: 250 * time.Millisecond, Longest: 5 * time.Second}
 	var sweptAt time.Time
 	for failing := false; ctx.Err() == nil; {
-		changed, delay := r.directory.Statuses.LeaversChanged(), recheckInterval
-		err := r.runLocked(ctx, r.applyChanges)
+		changed, woken, delay := r.directory.Statuses.LeaversChanged(), r.wake.Wait(), recheckInterval
+		err := r.applyChanges(ctx)
 		if r.unresponsive.Load() && r.directory.Statuses.CatchUp(ctx) == nil {
 			r.unresponsive.Store(false)
 		}
@@ -109,6 +118,7 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		}
 		select {
 		case <-changed:
+		case <-woken:
 		case <-time.After(delay):
 		case <-ctx.Done():
 		}
@@ -116,31 +126,52 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	return nil
 }
 
-// CatchUp applies what the identity service has acknowledged. If the service does not answer, it
-// applies what is known.
-func (r *Reconciler) CatchUp(ctx context.Context) error {
-	calledAt := time.Now()
-	return r.runLocked(ctx, func(ctx context.Context) error {
-		if !r.unresponsive.Load() && !r.checkedAt.After(calledAt) { // callers that wait together share one request
-			r.checkedAt = time.Now()
-			limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), catchUpTimeout)
-			defer cancel()
-			if err := r.directory.Statuses.CatchUp(limited); errors.Is(err, context.DeadlineExceeded) {
-				r.unresponsive.Store(true)
-			}
-		}
-		if err := r.applyChanges(ctx); !errors.Is(err, ErrUnavailable) { // a return can wait
-			return err
-		}
+// CatchUp applies what the identity service has acknowledged to the part of the store that a request
+// concerns, which may be nil. If the service does not answer, it applies what is known.
+func (r *Reconciler) CatchUp(ctx context.Context, part Store) error {
+	if err := r.refreshStatuses(ctx); err != nil || part == nil || r.isSettled() {
+		return err
+	}
+	defer r.repeatPassIfClosed(r.directory.Statuses.LeaversChanged())
+	gone, current := r.listGone()
+	if !current {
 		return nil
-	})
+	}
+	returning, err := suspendGone(ctx, part, gone, func(string) {})
+	if err != nil || r.unresponsive.Load() {
+		return err
+	}
+	if err := r.resumeActive(ctx, part, returning, func(string) {}); !errors.Is(err, ErrUnavailable) { // a return can wait
+		return err
+	}
+	return nil
+}
+
+// refreshStatuses downloads the changes of the status list. Callers that wait together share one request.
+func (r *Reconciler) refreshStatuses(ctx context.Context) error {
+	calledAt := time.Now()
+	select {
+	case r.refreshLock <- struct{}{}:
+		defer func() { <-r.refreshLock }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if !r.unresponsive.Load() && !r.checkedAt.After(calledAt) {
+		r.checkedAt = time.Now()
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), catchUpTimeout)
+		defer cancel()
+		if err := r.directory.Statuses.CatchUp(limited); errors.Is(err, context.DeadlineExceeded) {
+			r.unresponsive.Store(true)
+		}
+	}
+	return nil
 }
 
 // Guard catches up and runs a change of members, unless Directory.CheckActive refuses an account
 // that it adds.
-func (r *Reconciler) Guard(ctx context.Context, added []string, change func() error) error {
-	changed := r.directory.Statuses.LeaversChanged()
-	if err := r.CatchUp(ctx); err != nil {
+func (r *Reconciler) Guard(ctx context.Context, part Store, added []string, change func() error) error {
+	defer r.repeatPassIfClosed(r.directory.Statuses.LeaversChanged())
+	if err := r.CatchUp(ctx, part); err != nil {
 		return err
 	}
 	if err := r.directory.CheckActive(ctx, added); err != nil {
@@ -149,12 +180,16 @@ func (r *Reconciler) Guard(ctx context.Context, added []string, change func() er
 		}
 		return err
 	}
-	err := change()
-	if isClosed(changed) { // a concurrent pass may have missed the new members
+	return change()
+}
+
+// repeatPassIfClosed follows a request's writes. If the status list has changed meanwhile, they may
+// be outdated, and a concurrent pass may have missed them.
+func (r *Reconciler) repeatPassIfClosed(changed <-chan struct{}) {
+	if isClosed(changed) {
 		r.stale.Store(true)
-		_ = r.runLocked(ctx, r.applyChanges) // the next CatchUp repeats a failed pass
+		r.wake.Ring()
 	}
-	return err
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -166,92 +201,110 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-func (r *Reconciler) runLocked(ctx context.Context, f func(context.Context) error) error {
-	select {
-	case r.lock <- struct{}{}:
-		defer func() { <-r.lock }()
-		return f(ctx)
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+// isSettled reports whether no pass is due or running.
+func (r *Reconciler) isSettled() bool {
+	applied := r.applied.Load()
+	return applied != nil && !isClosed(*applied) && !r.stale.Load() && r.applied.Load() == applied
 }
 
 // applyChanges runs a pass if one is due.
 func (r *Reconciler) applyChanges(ctx context.Context) error {
-	if !r.stale.Swap(false) && !isClosed(r.changed) {
+	if r.isSettled() {
 		return nil
 	}
-	r.changed = r.directory.Statuses.LeaversChanged()
+	r.applied.Store(nil)
+	r.stale.Store(false)
+	changed := r.directory.Statuses.LeaversChanged()
 	err := r.runPass(ctx)
-	if err != nil && (!errors.Is(err, ErrUnavailable) || ctx.Err() != nil) { // recheckSuspended repeats a failed lookup
-		r.stale.Store(true)
+	if err == nil || errors.Is(err, ErrUnavailable) { // recheckSuspended repeats a failed lookup
+		r.applied.Store(&changed)
 	}
 	return err
 }
 
 // recheckSuspended looks up the unknown and the returning accounts, and runs a pass if one can return.
-// It does not hold the lock during the lookup, so an unresponsive identity service delays no request.
 func (r *Reconciler) recheckSuspended(ctx context.Context) error {
-	var accounts []string
-	if err := r.runLocked(ctx, func(context.Context) error {
-		accounts = slices.AppendSeq(slices.Clone(r.returning), maps.Keys(r.unknown))
+	accounts := slices.AppendSeq(slices.Clone(r.returning), maps.Keys(r.unknown))
+	if len(accounts) == 0 {
 		return nil
-	}); err != nil || len(accounts) == 0 {
-		return err
 	}
 	statuses, err := r.directory.LookUp(ctx, accounts)
 	if err != nil {
 		return err
 	}
-	return r.runLocked(ctx, func(ctx context.Context) error {
-		for account, status := range statuses {
-			if status.State != issuer.AccountUnknown {
-				delete(r.unknown, account)
-				r.stale.Store(true)
-			}
+	for account, status := range statuses {
+		if status.State != issuer.AccountUnknown {
+			delete(r.unknown, account)
+			r.stale.Store(true)
 		}
-		return r.applyChanges(ctx)
-	})
+	}
+	return r.applyChanges(ctx)
 }
 
-func (r *Reconciler) runPass(ctx context.Context) error {
-	leavers, current := r.directory.Statuses.ListLeavers()
+func (r *Reconciler) runPass(ctx context.Context) (err error) {
+	gone, current := r.listGone()
 	if !current {
 		return nil
 	}
-	present, suspended, err := r.store.ListAccounts(ctx)
-	if err != nil {
+	maps.Copy(gone, r.unknown)
+	if r.returning, err = suspendGone(ctx, r.store, gone, func(account string) {
+		r.suspended.Add(1)
+		r.log.Info("memberships suspended", "account", account)
+	}); err != nil {
 		return err
 	}
-	gone := maps.Clone(r.unknown)
+	if err = r.resumeActive(ctx, r.store, r.returning, func(account string) {
+		r.resumed.Add(1)
+		r.log.Info("memberships resumed", "account", account)
+	}); err == nil {
+		r.returning = nil
+	}
+	return err
+}
+
+func (r *Reconciler) listGone() (gone map[string]bool, current bool) {
+	leavers, current := r.directory.Statuses.ListLeavers()
+	gone = make(map[string]bool, len(leavers))
 	for _, l := range leavers {
 		gone[l.ID+"@"+l.Organization] = true
 	}
-	slices.Sort(present) // the same order in every store
+	return gone, current
+}
+
+// suspendGone suspends the members that are gone, and returns the suspended accounts that are not.
+func suspendGone(ctx context.Context, store Store, gone map[string]bool, report func(account string)) (returning []string, err error) {
+	present, suspended, err := store.ListAccounts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(present)
 	for _, account := range present {
 		if !gone[account] {
 			continue
 		}
-		if err := r.store.SuspendAccount(ctx, account); err != nil {
-			return err
+		if err := store.SuspendAccount(ctx, account); err != nil {
+			return nil, err
 		}
-		r.suspended.Add(1)
-		r.log.Info("memberships suspended", "account", account)
+		report(account)
 	}
-	r.returning = slices.DeleteFunc(suspended, func(account string) bool { return gone[account] })
-	statuses, err := r.directory.LookUp(ctx, r.returning)
-	if err == nil {
-		r.returning = nil
-	}
+	return slices.DeleteFunc(suspended, func(account string) bool { return gone[account] }), nil
+}
+
+// resumeActive resumes the accounts that the identity service confirms as active.
+func (r *Reconciler) resumeActive(ctx context.Context, store Store, accounts []string, report func(account string)) error {
+	statuses, err := r.directory.LookUp(ctx, accounts)
 	for _, account := range slices.Sorted(maps.Keys(statuses)) {
 		if !statuses[account].IsActive() {
 			continue
 		}
-		if err := r.store.ResumeAccount(ctx, account); err != nil {
+		switch err := store.ResumeAccount(ctx, account); {
+		case errors.Is(err, ErrDeferred):
+			r.log.Info("membership stays suspended", "account", account, "err", err)
+		case err != nil:
 			return err
+		default:
+			report(account)
 		}
-		r.resumed.Add(1)
-		r.log.Info("memberships resumed", "account", account)
 	}
 	return err
 }
@@ -267,14 +320,12 @@ func (r *Reconciler) sweepUnknown(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.runLocked(ctx, func(ctx context.Context) error {
-		clear(r.unknown)
-		for account, status := range statuses {
-			if status.State == issuer.AccountUnknown && HasGeneratedID(account) {
-				r.unknown[account] = true
-			}
+	clear(r.unknown)
+	for account, status := range statuses {
+		if status.State == issuer.AccountUnknown && HasGeneratedID(account) {
+			r.unknown[account] = true
 		}
-		r.stale.Store(true)
-		return r.applyChanges(ctx)
-	})
+	}
+	r.stale.Store(true)
+	return r.applyChanges(ctx)
 }

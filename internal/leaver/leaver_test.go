@@ -101,7 +101,7 @@ func TestOutageDelaysOnlyTheFirstRequest(t *testing.T) {
 		store.expectAfterMinute(t, true)
 		for i := range 100 {
 			began := time.Now()
-			if err := r.CatchUp(t.Context()); err != nil || i > 0 && time.Since(began) > 0 {
+			if err := r.CatchUp(t.Context(), store); err != nil || i > 0 && time.Since(began) > 0 {
 				t.Errorf("CatchUp returned %v after %v", err, time.Since(began))
 				break
 			}
@@ -109,8 +109,30 @@ func TestOutageDelaysOnlyTheFirstRequest(t *testing.T) {
 		}
 		identity.unresponsive.Store(false)
 		store.expectAfterMinute(t, false)
-		if before := identity.downloads.Load(); r.CatchUp(t.Context()) != nil || identity.downloads.Load() == before {
+		if before := identity.downloads.Load(); r.CatchUp(t.Context(), store) != nil || identity.downloads.Load() == before {
 			t.Error("CatchUp does not ask the identity service after the outage")
+		}
+	})
+}
+
+// busyStore is a Store whose suspensions do not finish.
+type busyStore struct{ singleMember }
+
+func (*busyStore) SuspendAccount(ctx context.Context, _ string) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestRequestDoesNotWaitForOtherSpaces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		identity, space := &fakeIdentity{}, &singleMember{}
+		r := startReconciler(t, identity, &busyStore{})
+		for _, state := range []issuer.AccountState{issuer.AccountDisabled, issuer.AccountActive} {
+			identity.Apply(issuer.StatusPage{Accounts: []issuer.AccountStatus{{ID: memberID, Organization: memberDomain, State: state}}})
+			synctest.Wait()
+			if err := r.CatchUp(t.Context(), space); err != nil || space.suspended.Load() != (state == issuer.AccountDisabled) {
+				t.Errorf("%s: suspended is %t, error %v", state, space.suspended.Load(), err)
+			}
 		}
 	})
 }

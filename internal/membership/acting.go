@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// FindActingModerator returns the member who moderates a space in place of a disabled or deleted
+// findActingModerator returns the member who moderates a space in place of a disabled or deleted
 // moderator, or "" if a moderator who is as suitable remains. It prefers the persons of the space's
 // organization, and then the lowest account ID. The order of joining would not do: for older spaces,
 // the KMS and the appliance have stored different ones.
-func FindActingModerator(domain string, members []Member) string {
+func findActingModerator(domain string, members []Member) string {
 	rank := func(m Member) (rank int) {
 		if IsBot(m.Account) || !strings.HasSuffix(m.Account, "@"+domain) {
 			rank = 2

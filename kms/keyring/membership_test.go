@@ -155,3 +155,23 @@ func TestViewerNeverModeratesRecording(t *testing.T) {
 		must.Get(r.Authorize(ctx, alice, uri, []string{"dave"}, wire.Participant))(t)
 	})
 }
+
+func TestScopedRosterChangesOneResource(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r, ctx, alice := start(t, e.Fresh(t), nil), t.Context(), user("alice")
+		pair := wire.NewResource{AuthIDs: []string{"bob"}}
+		spaces := []wire.Resource{r.space(alice, pair), r.space(alice, pair), r.space(alice, pair)}
+		for i, scope := range []wire.URI{spaces[0].URI, spaces[1].Authorizations[0].URI} {
+			roster := keyring.Roster{Keyring: r.Keyring, Actor: "identity-service", Scope: scope}
+			if present, suspended, err := roster.ListAccounts(ctx); len(present) != 2 || len(suspended) != 0 {
+				t.Errorf("scope %d: %v, %v, %v", i, present, suspended, err)
+			}
+			must.Succeed(t, roster.SuspendAccount(ctx, "bob@"+host))
+			for j, space := range spaces {
+				if rotated := must.Get(r.Resource(ctx, alice, space.URI, wire.URI{}))(t).Current != space.Current; rotated != (j <= i) {
+					t.Errorf("scope %d, resource %d: rotated is %t", i, j, rotated)
+				}
+			}
+		}
+	})
+}

@@ -2,10 +2,10 @@ package keyring
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
-	"github.com/sotto-edge/sotto/internal/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/audit"
 	"github.com/sotto-edge/sotto/kms/wire"
@@ -22,10 +22,10 @@ const (
 )
 
 var (
-	listPresent     = Domain.Query(`SELECT DISTINCT m.subject` + presentMembers)
-	listSuspended   = Domain.Query(`SELECT DISTINCT m.subject` + suspendedMembers)
-	listPresentOf   = Domain.Query(`SELECT ` + memberColumns + presentMembers + ` AND m.subject = ? LIMIT ?`)
-	listSuspendedOf = Domain.Query(`SELECT ` + memberColumns + suspendedMembers + ` AND m.subject = ? LIMIT ?`)
+	listPresent     = newRosterQuery(`SELECT DISTINCT m.subject`+presentMembers, ``)
+	listSuspended   = newRosterQuery(`SELECT DISTINCT m.subject`+suspendedMembers, ``)
+	listPresentOf   = newRosterQuery(`SELECT `+memberColumns+presentMembers, ` AND m.subject = ? LIMIT ?`)
+	listSuspendedOf = newRosterQuery(`SELECT `+memberColumns+suspendedMembers, ` AND m.subject = ? LIMIT ?`)
 	getRotationRow  = Domain.Query(`SELECT bound, fixed, moderated FROM kr_resource WHERE id = ?`)
 	saveLeaver      = Domain.Query(`INSERT INTO kr_leaver (id, resource, subject, authid, role, created)
 		SELECT id, resource, subject, authid, CASE WHEN acting THEN 'participant' ELSE role END, created FROM kr_member WHERE id = ? ON CONFLICT DO NOTHING`)
@@ -40,6 +40,33 @@ var (
 type Roster struct {
 	Keyring *Keyring
 	Actor   string // in the audit log
+
+	// Scope, if set, restricts ListAccounts, SuspendAccount and ResumeAccount to one resource. It is the
+	// URI of the resource or of one of its authorizations.
+	Scope wire.URI
+}
+
+// rosterQuery selects authorizations of all resources, or of one.
+type rosterQuery struct{ all, scoped store.Query }
+
+func newRosterQuery(head, tail string) rosterQuery {
+	return rosterQuery{Domain.Query(head + tail), Domain.Query(head + ` AND m.resource = ?` + tail)}
+}
+
+func queryRoster[T any](tx *store.Tx, o Roster, query rosterQuery, scan func(store.Row) (T, error), args ...any) ([]T, error) {
+	k := o.Keyring
+	if o.Scope == (wire.URI{}) {
+		return store.All(tx, query.all, append([]any{k.cfg.Host}, args...), scan)
+	}
+	id := k.local(o.Scope)
+	if o.Scope.Kind == wire.Authorizations {
+		m, _, err := findAuthorization(tx, id)
+		if err != nil && !errors.Is(err, store.ErrNone) {
+			return nil, err
+		}
+		id = m.Resource
+	}
+	return store.All(tx, query.scoped, append([]any{k.cfg.Host, id}, args...), scan)
 }
 
 // RosterEntry is a member of a resource.
@@ -70,8 +97,8 @@ func (o Roster) ListAccounts(ctx context.Context) (present, suspended []string, 
 		return subject, err
 	}
 	err = k.cfg.Store.View(ctx, func(tx *store.Tx) (err error) {
-		if present, err = store.All(tx, listPresent, []any{k.cfg.Host}, scanSubject); err == nil {
-			suspended, err = store.All(tx, listSuspended, []any{k.cfg.Host}, scanSubject)
+		if present, err = queryRoster(tx, o, listPresent, scanSubject); err == nil {
+			suspended, err = queryRoster(tx, o, listSuspended, scanSubject)
 		}
 		return err
 	})
@@ -91,11 +118,11 @@ func (o Roster) ResumeAccount(ctx context.Context, account string) error {
 
 // changeAll applies a change to the authorizations that a query finds, until it finds no more. It
 // includes resources that await deletion, which can be cancelled.
-func (o Roster) changeAll(ctx context.Context, query store.Query, account string, change func(*store.Tx, resourceRow, member) error) error {
+func (o Roster) changeAll(ctx context.Context, query rosterQuery, account string, change func(*store.Tx, resourceRow, member) error) error {
 	for k := o.Keyring; ; {
 		var batch []member
 		err := k.do(ctx, &job{again: true, run: func(tx *store.Tx) (err error) {
-			batch, err = store.All(tx, query, []any{k.cfg.Host, account, rosterBatch}, scanMember)
+			batch, err = queryRoster(tx, o, query, scanMember, account, rosterBatch)
 			for _, m := range batch {
 				r := resourceRow{id: m.Resource}
 				if err := tx.One(getRotationRow, []any{r.id}, &r.bound, &r.fixed, &r.moderated); err != nil {
@@ -127,10 +154,10 @@ func (o Roster) suspendMember(tx *store.Tx, r resourceRow, m member) error {
 		return k.renew(tx, caller, &r)
 	}
 	r.moderated = false // putOut would appoint a permanent successor
-	if err := k.putOut(tx, caller, &r, m, o.newEntry("member.remove", r.id, m.Subject, "account not active")); err != nil || m.Role != wire.Moderator {
+	if err := k.putOut(tx, caller, &r, m, o.newEntry("member.remove", r.id, m.Subject, "account not active")); err != nil {
 		return err
 	}
-	return o.updateActingModerator(tx, r.id, false)
+	return o.electActingModerator(tx, r.id)
 }
 
 func (o Roster) resumeMember(tx *store.Tx, r resourceRow, m member) error {
@@ -144,35 +171,10 @@ func (o Roster) resumeMember(tx *store.Tx, r resourceRow, m member) error {
 	if err := recordChange(tx, r.id, m.Subject, "", false, store.Micros(k.now())); err != nil {
 		return err
 	}
-	if _, err := k.log.Append(tx, o.newEntry("member.add", r.id, m.Subject, "account active again")); err != nil || !r.moderated && m.Role != wire.Moderator {
+	if _, err := k.log.Append(tx, o.newEntry("member.add", r.id, m.Subject, "account active again")); err != nil {
 		return err
 	}
-	return o.updateActingModerator(tx, r.id, m.Role == wire.Moderator)
-}
-
-// updateActingModerator appoints one if the resource needs it, after relieving the present ones if asked to.
-func (o Roster) updateActingModerator(tx *store.Tx, resource string, relieve bool) error {
-	entries, err := readRoster(tx, resource)
-	if err != nil {
-		return err
-	}
-	var members []membership.Member
-	for _, m := range entries {
-		if relieve && m.Acting {
-			m = RosterEntry{Account: m.Account, Role: wire.Participant}
-			if err := o.saveRole(tx, resource, m); err != nil {
-				return err
-			}
-		}
-		members = append(members, membership.Member{Account: m.Account, Moderator: m.Role == wire.Moderator})
-	}
-	if recording, err := isRecording(tx, resource); err != nil || recording {
-		return err
-	}
-	if next := membership.FindActingModerator(o.Keyring.cfg.Host, members); next != "" {
-		return o.saveRole(tx, resource, RosterEntry{next, wire.Moderator, true})
-	}
-	return nil
+	return o.electActingModerator(tx, r.id)
 }
 
 func (o Roster) saveRole(tx *store.Tx, resource string, m RosterEntry) error {
@@ -202,7 +204,10 @@ func (o Roster) AppointModerator(ctx context.Context, resource wire.URI, account
 		if err := r.toSpace(k.cfg.Host).CheckAppointment(account); err != nil {
 			return refuse(e, wire.Refuse(wire.StatusBadRequest, "bad_request: "+err.Error()), err.Error())
 		}
-		return o.saveRole(tx, r.id, RosterEntry{Account: account, Role: wire.Moderator})
+		if err := o.saveRole(tx, r.id, RosterEntry{Account: account, Role: wire.Moderator}); err != nil {
+			return err
+		}
+		return o.keepActingModerator(tx, r.id)
 	}))
 }
 

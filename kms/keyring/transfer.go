@@ -198,6 +198,9 @@ func (t Transfers) replaceOwner(tx *store.Tx, r resourceRow, q Transfer, e audit
 	if _, err := tx.Exec(dropLeaver, k.named(q.From), r.id); err != nil {
 		return err
 	}
+	if _, err := tx.Exec(setIncumbency, "", r.id); err != nil {
+		return err
+	}
 	for _, query := range []store.Query{dropTransfer, demoteModerators} {
 		if _, err := tx.Exec(query, r.id); err != nil {
 			return err

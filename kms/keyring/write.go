@@ -3,6 +3,7 @@ package keyring
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/sotto-edge/sotto/internal/membership"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -45,7 +46,7 @@ type member struct {
 	Role     wire.Role `json:"role"`
 	Created  int64     `json:"created"`
 
-	added bool // by the current request
+	added, promoted bool // by the current request
 }
 
 func scanMember(r store.Row) (m member, err error) {
@@ -326,7 +327,7 @@ func (k *Keyring) letIn(tx *store.Tx, who wire.Caller, r resourceRow, ids []stri
 		case err != nil:
 			return nil, err
 		case role == wire.Moderator && m.Role != role:
-			m.Role = role
+			m.Role, m.promoted = role, true
 			if _, err := tx.Exec(setRole, string(role), m.ID); err != nil {
 				return nil, err
 			}
@@ -421,6 +422,11 @@ func (k *Keyring) Authorize(ctx context.Context, who wire.Caller, resource wire.
 		if out.Members, err = k.letIn(tx, who, r, ids, role); err != nil {
 			return out, err
 		}
+		if slices.ContainsFunc(out.Members, func(m member) bool { return m.added || m.promoted }) {
+			if err := (Roster{Keyring: k, Actor: e.Actor}).keepActingModerator(tx, r.id); err != nil {
+				return out, err
+			}
+		}
 		var used usage
 		for _, m := range out.Members {
 			if m.added {
@@ -482,6 +488,9 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 			err = Roster{Keyring: k}.removeSuspended(tx, r, m, e)
 		} else if _, err = tx.Exec(dropLeaver, m.Subject, r.id); err == nil {
 			err = k.putOut(tx, who, &r, m, e)
+		}
+		if err == nil {
+			err = Roster{Keyring: k, Actor: e.Actor}.keepActingModerator(tx, r.id)
 		}
 		return result{Members: []member{m}, Current: r.current}, err
 	})

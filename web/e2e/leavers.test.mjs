@@ -68,4 +68,13 @@ test('an administrator archives and repairs a space, and removes a held member (
   await screenshot('messaging-recipient-gone')
   await bob.openSpace('Kestrel')
   await bob.see('.msg-notice', 'left')
+
+  await bob.click('details')
+  const leaver = await bob.see('.msg-members li', 'Inactive')
+  await bob.audit()
+  await screenshot('messaging-inactive-member')
+  await bob.click('member-menu', leaver)
+  await bob.click('remove', leaver)
+  await bob.click('confirm')
+  await leaver.waitFor({ state: 'detached' })
 })

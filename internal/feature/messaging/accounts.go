@@ -63,7 +63,7 @@ func (a *accounts) start(m *Messaging, service spaces.Spaces, peers *federation.
 }
 
 // guardMembers is api.Config.GuardMembers.
-func (a *accounts) guardMembers(ctx context.Context, actor string, added []wire.Member, change func() error) error {
+func (a *accounts) guardMembers(ctx context.Context, actor, space string, added []wire.Member, change func() error) error {
 	var names []string
 	for _, m := range added {
 		names = append(names, m.Account)
@@ -87,7 +87,7 @@ func (a *accounts) guardMembers(ctx context.Context, actor string, added []wire.
 			return err
 		}
 	}
-	return toProblem(a.reconciler.Guard(ctx, names, change))
+	return toProblem(a.reconciler.Guard(ctx, a.leavers.SelectSpace(space), names, change))
 }
 
 // checkKnown refuses an address, and an account that has never existed.

@@ -30,6 +30,7 @@ type Members struct {
 
 	cfg       MembersConfig
 	directory *leaver.Directory
+	roster    keyring.Roster
 }
 
 // FollowMembers returns nil unless the users are those of an identity service.
@@ -40,13 +41,20 @@ func FollowMembers(cfg MembersConfig) *Members {
 	}
 	directory := leaver.NewDirectory(users.Follower)
 	store := keyring.Roster{Keyring: cfg.Keyring, Actor: "identity-service"}
-	return &Members{Keyring: cfg.Keyring, Reconciler: leaver.New(directory, store, cfg.Log), cfg: cfg, directory: directory}
+	return &Members{Keyring: cfg.Keyring, Reconciler: leaver.New(directory, store, cfg.Log), cfg: cfg, directory: directory, roster: store}
+}
+
+// selectRoster returns the members of the resource that a URI belongs to.
+func (m *Members) selectRoster(scope wire.URI) leaver.Store {
+	roster := m.roster
+	roster.Scope = scope
+	return roster
 }
 
 // Resource catches up first, so that a sender is never told a current key that a leaver has.
 func (m *Members) Resource(ctx context.Context, caller wire.Caller, resource, beyond wire.URI) (wire.Resource, error) {
 	if caller.Service == "" {
-		if err := m.Reconciler.CatchUp(ctx); err != nil {
+		if err := m.Reconciler.CatchUp(ctx, m.selectRoster(resource)); err != nil {
 			return wire.Resource{}, toRefusal(err)
 		}
 	}
@@ -55,7 +63,7 @@ func (m *Members) Resource(ctx context.Context, caller wire.Caller, resource, be
 
 // CreateResource refuses members that are not active accounts.
 func (m *Members) CreateResource(ctx context.Context, caller wire.Caller, with wire.NewResource) (created wire.Resource, err error) {
-	err = m.guardChange(ctx, slices.Concat(with.AuthIDs, with.ModeratorIDs), func() (err error) {
+	err = m.guardChange(ctx, nil, slices.Concat(with.AuthIDs, with.ModeratorIDs), func() (err error) {
 		created, err = m.Keyring.CreateResource(ctx, caller, with)
 		return err
 	})
@@ -64,7 +72,7 @@ func (m *Members) CreateResource(ctx context.Context, caller wire.Caller, with w
 
 // Authorize refuses members that are not active accounts.
 func (m *Members) Authorize(ctx context.Context, caller wire.Caller, resource wire.URI, ids []string, role wire.Role) (granted []wire.Authorization, err error) {
-	err = m.guardChange(ctx, ids, func() (err error) {
+	err = m.guardChange(ctx, m.selectRoster(resource), ids, func() (err error) {
 		granted, err = m.Keyring.Authorize(ctx, caller, resource, ids, role)
 		return err
 	})
@@ -73,7 +81,7 @@ func (m *Members) Authorize(ctx context.Context, caller wire.Caller, resource wi
 
 // Deauthorize catches up first, as the appliance does, so that both apply changes in one order.
 func (m *Members) Deauthorize(ctx context.Context, caller wire.Caller, authorization wire.URI) (wire.Authorization, wire.URI, error) {
-	if err := m.Reconciler.CatchUp(ctx); err != nil {
+	if err := m.Reconciler.CatchUp(ctx, m.selectRoster(authorization)); err != nil {
 		return wire.Authorization{}, wire.URI{}, toRefusal(err)
 	}
 	return m.Keyring.Deauthorize(ctx, caller, authorization)
@@ -81,10 +89,12 @@ func (m *Members) Deauthorize(ctx context.Context, caller wire.Caller, authoriza
 
 // NewTransfers returns transfers of recordings whose recipients must be active accounts.
 func (m *Members) NewTransfers() keyring.Transfers {
-	return keyring.Transfers{Keyring: m.Keyring, Guard: m.guardChange}
+	return keyring.Transfers{Keyring: m.Keyring, Guard: func(ctx context.Context, authIDs []string, change func() error) error {
+		return m.guardChange(ctx, m.roster, authIDs, change)
+	}}
 }
 
-func (m *Members) guardChange(ctx context.Context, authIDs []string, change func() error) error {
+func (m *Members) guardChange(ctx context.Context, part leaver.Store, authIDs []string, change func() error) error {
 	accounts := slices.Clone(authIDs)
 	for i, id := range authIDs {
 		if _, domain := leaver.SplitAccount(id); !strings.Contains(id, "@") || !wire.ValidHost(domain) {
@@ -93,7 +103,7 @@ func (m *Members) guardChange(ctx context.Context, authIDs []string, change func
 			return toRefusal(fmt.Errorf("%w: %s", leaver.ErrUnknown, id))
 		}
 	}
-	return toRefusal(m.Reconciler.Guard(ctx, accounts, change))
+	return toRefusal(m.Reconciler.Guard(ctx, part, accounts, change))
 }
 
 // toRefusal gives the errors of package leaver a status and a stable code.

@@ -136,8 +136,8 @@ func checkAttribution(t *testing.T, author, repairer, outsider, reader *spaceUse
 	must.Succeed(t, repaired.Members().Add(ctx, outsider.Account()))
 	var stored wire.Messages // as webhooks and compliance records have them
 	must.Succeed(t, reader.callAppliance(http.MethodGet, "/spaces/"+group.URI.ID.String()+"/history", nil, &stored))
-	if len(stored.Messages) == 0 || stored.Messages[0].Sender != outsider.Account() {
-		t.Errorf("the stored notice of a repair must name no other member: %+v", stored.Messages)
+	if unknown := "unknown@" + group.URI.Host; !slices.EqualFunc(stored.Messages, []string{unknown, unknown, repairer.Account()}, func(m wire.Message, sender string) bool { return m.Sender == sender }) {
+		t.Errorf("the stored notice of a repair must name no member: %+v", stored.Messages)
 	}
 	notices, _, err := read.History(ctx, messaging.Page{})
 	if !slices.EqualFunc(notices, []*spaceUser{author, author, repairer}, func(m messaging.Message, by *spaceUser) bool {

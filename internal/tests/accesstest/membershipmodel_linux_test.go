@@ -16,6 +16,9 @@ type modelSpace struct {
 	creator           *spaceUser
 	members           []*modelMember // longest-standing first, including the suspended
 	mustRotate        bool           // a member has gone since resource was read
+
+	incumbent *spaceUser   // an acting moderator who has kept the role through a member change
+	beside    []*spaceUser // the permanent moderators at that time
 }
 
 type modelMember struct {
@@ -72,9 +75,22 @@ func (s *modelSpace) applyChange(target *spaceUser, role string) {
 		}
 	case m == nil:
 		s.members = append(s.members, &modelMember{user: target, moderator: role == wire.Moderator})
-	case role == wire.Moderator && !m.acting:
+	case role == wire.Moderator && !m.isModerator():
 		m.moderator = true
+	default:
+		return
 	}
+	if i := slices.IndexFunc(s.members, func(m *modelMember) bool { return m.acting }); i >= 0 && s.members[i] != s.findFirstInLine() {
+		s.incumbent, s.beside = s.members[i].user, nil
+		for _, m := range s.listPresent(nil) {
+			if m.moderator {
+				s.beside = append(s.beside, m.user)
+			}
+		}
+	} else if s.hasIncumbent() {
+		s.incumbent = nil
+	}
+	s.electActing()
 }
 
 func (s *modelSpace) setSuspended(user *spaceUser, suspended bool) {
@@ -83,18 +99,37 @@ func (s *modelSpace) setSuspended(user *spaceUser, suspended bool) {
 		return
 	}
 	m.authorizedIn = s.resource
-	wasModerator := m.isModerator()
 	if m.suspended, m.acting = suspended, false; s.direct {
 		return
 	}
 	s.mustRotate = s.mustRotate || suspended
-	if !suspended && wasModerator {
-		for _, other := range s.members {
-			other.acting = false
-		}
-	}
+	s.electActing()
+}
+
+func (m *modelMember) isPermanent() bool { return m.moderator }
+
+func (s *modelSpace) findFirstInLine() *modelMember {
+	managers := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
+	needed := slices.ContainsFunc(s.members, func(m *modelMember) bool { return m.suspended && m.moderator }) ||
+		s.moderated && !slices.ContainsFunc(managers, (*modelMember).isPermanent)
 	candidates := s.listPresent((*modelMember).isPerson)
-	if (wasModerator || !suspended && s.moderated) && len(candidates) > 0 && !slices.ContainsFunc(candidates, (*modelMember).isModerator) {
-		slices.MinFunc(candidates, func(a, b *modelMember) int { return strings.Compare(a.user.Account(), b.user.Account()) }).acting = true
+	if !needed || len(candidates) == 0 || slices.ContainsFunc(candidates, (*modelMember).isPermanent) {
+		return nil
+	}
+	return slices.MinFunc(candidates, func(a, b *modelMember) int { return strings.Compare(a.user.Account(), b.user.Account()) })
+}
+
+func (s *modelSpace) hasIncumbent() bool {
+	return s.canRead(s.incumbent) &&
+		!slices.ContainsFunc(s.listPresent(nil), func(m *modelMember) bool { return m.moderator && !slices.Contains(s.beside, m.user) })
+}
+
+func (s *modelSpace) electActing() {
+	elected := s.findFirstInLine()
+	if s.hasIncumbent() {
+		elected = s.findMember(s.incumbent)
+	}
+	for _, m := range s.members {
+		m.acting = m == elected
 	}
 }

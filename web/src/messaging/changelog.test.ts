@@ -37,3 +37,20 @@ test('a suspended authorization is read from the KMS, not from the copy', async 
   suspendedUri = 'current';
   expect([await log.findSuspended('b@x'), await log.findSuspended('c@x')]).toEqual(['current', undefined]);
 });
+
+test('an account is suspended until it returns or is removed', async () => {
+  const changes: MemberChange[] = ['away', 'removed', 'back'].map((account) => ({ ...change(1, account, '', true), suspendedUri: account }));
+  const log = new ChangeLog({ listChanges: (_, after) => Promise.resolve(changes.slice(after)) }, '');
+  await log.refresh();
+  expect(await log.listSuspended()).toEqual(['away', 'removed', 'back']);
+  changes[1] = change(1, 'removed', '', true);
+  changes.push(change(2, 'back', ''), change(3, 'added', 'alice'));
+  await log.refresh();
+  expect(await log.listSuspended()).toEqual(['away']);
+  expect(['away', 'back', 'added', 'unrecorded'].map((account) => log.isLeaver(account))).toEqual([true, true, false, false]);
+});
+
+test('a repair that the KMS has no record of names the account itself', async () => {
+  const log = new ChangeLog({ listChanges: () => Promise.resolve([]) }, '');
+  expect(await log.attributeNotices([{ ...notice(1, 'left', 'b@x'), sender: 'unknown@x' }])).toMatchObject([{ sender: 'b@x' }]);
+});

@@ -15,6 +15,7 @@ export class ChangeLog {
   private readonly kms: Pick<Backend['kms'], 'listChanges'>;
   private readonly resource: string;
   private readonly byAccount = new Map<string, MemberChange[]>();
+  private readonly suspensions = new Map<string, number>(); // position in the record, by account
   private count = 0;
 
   constructor(kms: Pick<Backend['kms'], 'listChanges'>, resource: string) {
@@ -26,14 +27,13 @@ export class ChangeLog {
   async refresh(): Promise<void> {
     for (let more = true; more;) {
       const after = this.count;
-      const page = await retry(() => this.kms.listChanges(this.resource, after)).catch((e: unknown) => {
-        if (hasCode(e, 'bad_request') || hasCode(e, 'forbidden')) return []; // a KMS without the record, or no longer a member
-        throw e;
-      });
+      const page = await this.fetchPage(after);
       for (const change of page.slice(this.count - after)) { // a concurrent refresh may have added some
         const changes = this.byAccount.get(change.authId) ?? [];
         this.byAccount.set(change.authId, changes);
         changes.push(change);
+        this.suspensions.delete(change.authId);
+        if (change.suspendedUri) this.suspensions.set(change.authId, this.count);
         this.count++;
       }
       more = page.length === fullPage && after < maxChanges;
@@ -45,6 +45,24 @@ export class ChangeLog {
     const current = new ChangeLog(this.kms, this.resource); // this copy may name a suspension that has ended
     await current.refresh();
     return current.byAccount.get(account)?.find((change) => change.suspendedUri)?.suspendedUri;
+  }
+
+  /** Returns the suspended accounts of this copy. It reads their changes again, because a final removal appends none. */
+  async listSuspended(): Promise<string[]> {
+    let start = 0;
+    let page: readonly MemberChange[] = [];
+    for (const [account, position] of this.suspensions) {
+      if (position >= start + page.length) [start, page] = [position, await this.fetchPage(position)];
+      const change = page[position - start];
+      if (change && !change.suspendedUri && this.suspensions.get(account) === position) this.suspensions.delete(account);
+    }
+    return [...this.suspensions.keys()];
+  }
+
+  /** Whether the last change of an account is a removal, or a return from a suspension. */
+  isLeaver(account: string): boolean {
+    const last = this.byAccount.get(account)?.at(-1);
+    return last !== undefined && (Boolean(last.removed) || !last.actorId);
   }
 
   /** Returns the other member who last added an account, or ''. */
@@ -66,6 +84,13 @@ export class ChangeLog {
     });
   }
 
+  private fetchPage(after: number): Promise<readonly MemberChange[]> {
+    return retry(() => this.kms.listChanges(this.resource, after)).catch((e: unknown) => {
+      if (hasCode(e, 'bad_request') || hasCode(e, 'forbidden')) return []; // a KMS without the record, or no longer a member
+      throw e;
+    });
+  }
+
   // A notice reports the last change before it or, if that is of the other kind, the next one.
   private findActor(account: string, { kind, created, sender }: Message): string {
     if (account === sender && kind === 'left') return sender; // a foreign account leaves by itself, though a member then tells the KMS
@@ -73,6 +98,7 @@ export class ChangeLog {
     const measureLead = ({ date }: MemberChange): number => Date.parse(date) - created.getTime();
     const last = changes.findLastIndex((change) => measureLead(change) <= 0);
     const found = changes.slice(Math.max(last, 0), last + 2).find((change) => Boolean(change.removed) === (kind === 'left') && measureLead(change) <= maxClockSkewMs);
-    return found ? found.actorId ?? account : sender;
+    if (found) return found.actorId ?? account;
+    return sender.startsWith('unknown@') ? account : sender; // the notice of a repair names no member
   }
 }

@@ -34,6 +34,7 @@ export class Members {
   private readonly path: string;
   private readonly positions = new Map<string, number>();
   private listed: readonly Omit<Member, 'read'>[] | null = null;
+  private absent: readonly string[] = [];
   private requests = 0;
 
   /** @internal */
@@ -50,6 +51,11 @@ export class Members {
     return this.listed?.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 })) ?? null;
   }
 
+  /** The disabled or deleted accounts that rejoin when they are active again, unless `remove` is called. Updated with `current`. */
+  get suspended(): readonly string[] {
+    return this.absent;
+  }
+
   /** @internal Whether the KMS lists an account of another organization, which the appliance could conceal. */
   get hasExternal(): boolean {
     const own = domainOf(this.services.backend.account);
@@ -61,15 +67,20 @@ export class Members {
     const request = ++this.requests;
     // Reading the appliance's list first ensures that the KMS's is at least as new.
     const routed = await this.services.transport.call<wire.Members>('GET', this.path);
-    const removed = await this.completeDepartures(routed.departed ?? []);
+    const departed = await this.confirmDepartures(routed.departed ?? []);
+    const removed = await this.completeDepartures(departed);
     const authorizations = (await this.fetchAuthorizations()).toSorted((a, b) => Date.parse(a.createDate) - Date.parse(b.createDate));
     await this.changes.refresh();
+    const suspended = this.space.peer ? [] : await this.changes.listSuspended();
     const members = authorizations.map((a) => ({ account: accountOf(a, this.space), role: a.role }));
     for (const { account, read = 0 } of routed.members) this.noteRead(account, read);
     const listed = members.map(({ account, role }) => ({ account, moderator: role === 'moderator', addedBy: this.changes.findAdder(account) }));
-    if (request === this.requests || !this.listed) this.listed = listed;
+    if (request === this.requests || !this.listed) {
+      this.listed = listed;
+      this.absent = suspended.filter((account) => !listed.some((member) => member.account === account));
+    }
     this.services.changed();
-    if (!this.isGuest && !this.space.peer) await this.repair(routed, members, removed);
+    if (!this.isGuest && !this.space.peer) await this.repair({ ...routed, departed }, members, removed);
     return listed.map((member) => ({ ...member, read: this.positions.get(member.account) ?? 0 }));
   }
 
@@ -113,11 +124,19 @@ export class Members {
     if (this.isGuest) throw new Failure('forbidden', `only accounts of ${this.space.domain} can change the members of this space`);
   }
 
+  // Drops the accounts of the space's organization that the KMS does not record as leavers, so that
+  // the appliance cannot have any other member removed.
+  private async confirmDepartures(departed: readonly string[]): Promise<string[]> {
+    const isLocal = (account: string): boolean => domainOf(account) === this.space.domain;
+    if (departed.some(isLocal)) await this.changes.refresh();
+    return departed.filter((account) => !isLocal(account) || (!this.space.peer && account !== this.services.backend.account && this.changes.isLeaver(account)));
+  }
+
   // Returns the accounts that it removed at the KMS. A refusal leaves the work to a moderator.
   private async completeDepartures(departed: readonly string[]): Promise<string[]> {
     const removed: string[] = [];
     for (const account of this.isGuest ? [] : departed) {
-      if (domainOf(account) !== this.space.domain) await this.deauthorize(account).then(() => removed.push(account), () => undefined);
+      await this.deauthorize(account).then(() => removed.push(account), () => undefined);
     }
     return removed;
   }
@@ -143,9 +162,10 @@ export class Members {
     const accounts = new Set(members.map((m) => m.account));
     const remove = [...roles.keys()].filter((account) => !accounts.has(account)).concat(removed);
     const add = members.filter(({ account, role }) => (roles.has(account) ? role === 'moderator' && roles.get(account) !== role : !departed.includes(account)));
-    if (remove.length + add.length === 0) return;
+    const submit = (change: wire.MemberChange) => this.services.transport.attempt('PATCH', this.path, change).catch(() => undefined);
     // Removals go alone, so that a refused addition cannot block them.
-    await this.services.transport.attempt('PATCH', this.path, remove.length > 0 ? { epoch, remove } : { epoch, add }).catch(() => undefined);
+    if (remove.length > 0) await submit({ epoch, remove });
+    if (add.length > 0) await submit({ epoch, add });
   }
 
   private async authorize(role: wire.Role, accounts: string[]): Promise<void> {

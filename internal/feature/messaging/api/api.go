@@ -51,7 +51,7 @@ type Config struct {
 	WritesPerSecond int
 	Federation      Federation // nil: no other installation takes part
 	// GuardMembers runs a change of members, unless it refuses an added account. It may be nil.
-	GuardMembers func(ctx context.Context, actor string, added []wire.Member, change func() error) error
+	GuardMembers func(ctx context.Context, actor, space string, added []wire.Member, change func() error) error
 	Log          *slog.Logger
 }
 
@@ -84,7 +84,7 @@ func New(cfg Config) *Server {
 		cfg.Federation = standalone{}
 	}
 	if cfg.GuardMembers == nil {
-		cfg.GuardMembers = func(_ context.Context, _ string, _ []wire.Member, change func() error) error { return change() }
+		cfg.GuardMembers = func(_ context.Context, _, _ string, _ []wire.Member, change func() error) error { return change() }
 	}
 	s := &Server{cfg: cfg, scopes: map[string][]string{}, closing: make(chan struct{}), reads: newLimiter(5 * cfg.WritesPerSecond), writes: newLimiter(cfg.WritesPerSecond)}
 	s.api = httpapi.New(httpapi.Config{

@@ -61,7 +61,7 @@ func (s *Server) registerSpaces() {
 				return nil, err
 			}
 			out := &Body[wire.Space]{}
-			return out, s.cfg.GuardMembers(ctx, actor, in.Body.Members, func() (err error) {
+			return out, s.cfg.GuardMembers(ctx, actor, in.Body.ID, in.Body.Members, func() (err error) {
 				out.Body, err = service.Spaces.Create(spaces.WithOwner(ctx, CallerOf(ctx).Claims.Owner), actor, in.Body)
 				return err
 			})
@@ -90,7 +90,7 @@ func (s *Server) registerSpaces() {
 			if err := s.cfg.Federation.CheckAdmission(ctx, actor, in.Space, in.Body); err != nil {
 				return nil, err
 			}
-			return nil, s.cfg.GuardMembers(ctx, actor, in.Body.Add, func() error {
+			return nil, s.cfg.GuardMembers(ctx, actor, in.Space, in.Body.Add, func() error {
 				return service.Members.Change(spaces.WithOwner(ctx, CallerOf(ctx).Claims.Owner), actor, in.Space, in.Body)
 			})
 		})

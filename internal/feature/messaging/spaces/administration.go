@@ -15,13 +15,14 @@ import (
 
 const (
 	selectSummaries = `SELECT s.id, s.domain, s.pair IS NOT NULL, s.moderated, s.archived, s.members, s.updated FROM msg_space s WHERE s.domain = ? AND s.id > ? `
+	allMemberships  = `(SELECT space, account FROM msg_member UNION ALL SELECT space, account FROM msg_leaver) m`
 	// withMembers takes a number of accounts, and the accounts with a space before and after each.
-	withMembers = `AND ? = (SELECT count(*) FROM msg_member m WHERE m.space = s.id AND replace(?, ' ' || m.account || ' ', '') <> ?) `
+	withMembers = `AND ? = (SELECT count(DISTINCT m.account) FROM ` + allMemberships + ` WHERE m.space = s.id AND replace(?, ' ' || m.account || ' ', '') <> ?) `
 )
 
 var (
 	listSummaries     = Domain.Query(selectSummaries + `ORDER BY s.id LIMIT ?`)
-	listSummariesWith = Domain.Query(selectSummaries + `AND s.id IN (SELECT space FROM msg_member WHERE account = ?) ` + withMembers + `ORDER BY s.id LIMIT ?`)
+	listSummariesWith = Domain.Query(selectSummaries + `AND s.id IN (SELECT m.space FROM ` + allMemberships + ` WHERE m.account = ?) ` + withMembers + `ORDER BY s.id LIMIT ?`)
 	listModerators    = Domain.Query(`SELECT account FROM msg_member WHERE space = ? AND role = 'moderator' ORDER BY account`)
 	listAssignments   = Domain.Query(`SELECT account, role, acting FROM msg_member WHERE space = ? ORDER BY role, account`)
 	getRosterState    = Domain.Query(`SELECT domain, pair IS NOT NULL, epoch FROM msg_space WHERE id = ?`)
@@ -77,6 +78,7 @@ type Repair struct {
 type Administration struct{ Spaces Spaces }
 
 // List returns the spaces of an organization whose IDs follow after, and that have all of members.
+// A suspended membership counts.
 func (a Administration) List(ctx context.Context, domain, after string, members []string, limit int) (out Summaries, err error) {
 	query, args := listSummaries, []any{domain, after}
 	if members = slices.Compact(slices.Sorted(slices.Values(members))); len(members) > 0 {
@@ -135,7 +137,7 @@ func (a Administration) SetArchived(ctx context.Context, id string, archived boo
 		if changed, err := e.t.Exec(setArchived, archived, id, archived); err != nil || changed == 0 {
 			return err
 		}
-		return e.announceMembers("") // clients order the states of a space by their epochs
+		return e.startEpoch() // clients order the states of a space by their epochs
 	})
 }
 
@@ -152,7 +154,10 @@ func (a Administration) AppointModerator(ctx context.Context, id, account string
 		case changed == 0:
 			return wire.Errorf(wire.CodeNotFound, "%s is not a member of the space", account)
 		}
-		return e.announceMembers("")
+		if err := keepActingModerator(e.t.Tx, id); err != nil {
+			return err
+		}
+		return e.startEpoch()
 	})
 }
 
@@ -190,7 +195,13 @@ func (a Administration) Repair(ctx context.Context, id string, kms Roster) (out 
 		if out.Missing = append(out.Missing, slices.Sorted(maps.Keys(unmatched))...); len(out.Removed)+len(out.Changed) == 0 {
 			return nil
 		}
-		return e.announceMembers(wire.Left, out.Removed...)
+		if _, err := saveIncumbency(t.Tx, id); err != nil {
+			return err
+		}
+		if err := e.startEpoch(out.Removed...); err != nil {
+			return err
+		}
+		return t.appendNoticeFrom(wire.NameUnknownSender(t.space.Domain), wire.Left, out.Removed)
 	})
 	return out, err
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // An account of another organization cannot write at the KMS of a space. When it leaves, its
-// departure is recorded until a member of the space's organization has removed it at the KMS.
+// departure is recorded until a member of the space's organization has removed it at the KMS. So is
+// the removal of a suspended member, which clients of earlier releases make only at the appliance.
 var (
 	listDepartures  = Domain.Query(`SELECT account FROM msg_departure WHERE space = ? ORDER BY account`)
 	insertDeparture = Domain.Query(`INSERT INTO msg_departure (space, account) VALUES (?, ?) ON CONFLICT DO NOTHING`)
@@ -34,7 +35,9 @@ func (t *transaction) updateDepartures(in wire.MemberChange) error {
 	}
 	departed, err := readDepartures(t.Tx, t.space.ID)
 	for _, account := range departed {
-		named := slices.Contains(in.Remove, account) || slices.ContainsFunc(in.Add, func(m wire.Member) bool { return m.Account == account })
+		// A repeated removal of a suspended member does not show that the KMS has it. A repair does.
+		removed := slices.Contains(in.Remove, account) && (in.IsRepair() || wire.DomainOf(account) != t.space.Domain)
+		named := removed || slices.ContainsFunc(in.Add, func(m wire.Member) bool { return m.Account == account })
 		if err == nil && named {
 			_, err = t.Exec(deleteDeparture, t.space.ID, account)
 		}

@@ -3,9 +3,11 @@ package spaces
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/leaver"
 	"github.com/sotto-edge/sotto/internal/membership"
 	"github.com/sotto-edge/sotto/internal/store"
 )
@@ -27,11 +29,10 @@ var (
 		FROM msg_member WHERE space = ? AND account = ? ON CONFLICT DO NOTHING`)
 	restoreMember = Domain.Query(`INSERT INTO msg_member (role, ` + keptColumns + `) SELECT role, ` + keptColumns + `
 		FROM msg_leaver WHERE space = ? AND account = ? ON CONFLICT DO NOTHING`)
-	deleteLeaver  = Domain.Query(`DELETE FROM msg_leaver WHERE space = ? AND account = ?`)
-	relieveActing = Domain.Query(`UPDATE msg_member SET role = 'participant', acting = FALSE WHERE space = ? AND acting`)
-	assignRole    = Domain.Query(`UPDATE msg_member SET role = ?, acting = ? WHERE space = ? AND account = ?`)
-	checkTrace    = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_member WHERE account = ?) OR EXISTS (SELECT 1 FROM msg_leaver WHERE account = ?)`)
-	checkNotices  = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_message WHERE kind = 'left' AND replace(accounts || ' ', ?, '') <> accounts || ' ')`)
+	deleteLeaver = Domain.Query(`DELETE FROM msg_leaver WHERE space = ? AND account = ?`)
+	assignRole   = Domain.Query(`UPDATE msg_member SET role = ?, acting = ? WHERE space = ? AND account = ?`)
+	checkTrace   = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_member WHERE account = ?) OR EXISTS (SELECT 1 FROM msg_leaver WHERE account = ?)`)
+	checkNotices = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_message WHERE kind = 'left' AND replace(accounts || ' ', ?, '') <> accounts || ' ')`)
 )
 
 // Leavers ends and restores the memberships of accounts that are disabled or deleted, by the same
@@ -76,7 +77,8 @@ func (l Leavers) SuspendAccount(ctx context.Context, account string) error {
 	return l.changeAll(ctx, listPresentIn, account, Editor.suspendMember)
 }
 
-// ResumeAccount undoes SuspendAccount and SuspendGuest.
+// ResumeAccount undoes SuspendAccount and SuspendGuest. If the account may not join some of its groups,
+// it resumes the others and returns leaver.ErrDeferred.
 func (l Leavers) ResumeAccount(ctx context.Context, account string) error {
 	return l.changeAll(ctx, listSuspendedIn, account, Editor.resumeMember)
 }
@@ -99,15 +101,17 @@ func (l Leavers) RemoveGuest(ctx context.Context, account string) error {
 		if _, err := e.t.Exec(insertDeparture, e.t.space.ID, account); err != nil {
 			return err
 		}
-		return e.announceMembers(wire.Left, account)
+		return e.announceMember(wire.Left, account)
 	})
 }
 
 func (l Leavers) changeAll(ctx context.Context, query store.Query, account string, change func(Editor, string) error) error {
 	ids, err := l.listTexts(ctx, query, account)
 	for _, id := range ids {
-		if err := l.Spaces.Maintain(ctx, id, func(e Editor) error { return change(e, account) }); err != nil {
-			return err
+		if failure := l.Spaces.Maintain(ctx, id, func(e Editor) error { return change(e, account) }); errors.Is(failure, leaver.ErrDeferred) {
+			err = failure
+		} else if failure != nil {
+			return failure
 		}
 	}
 	return err
@@ -124,21 +128,27 @@ func (e Editor) suspendMember(account string) error {
 		return err
 	}
 	if t.space.Kind == wire.Direct {
-		return e.announceMembers("")
+		return e.startEpoch()
 	}
 	if _, err := t.Exec(deleteMember, t.space.ID, account); err != nil {
 		return err
 	}
-	if role == wire.Moderator {
-		if err := e.updateActingModerator(false); err != nil {
-			return err
-		}
+	if err := electActingModerator(t.Tx, t.space.ID); err != nil {
+		return err
 	}
-	return e.announceMembers(wire.Left, account)
+	return e.announceMember(wire.Left, account)
 }
 
 func (e Editor) resumeMember(account string) error {
 	t := e.t
+	if t.space.Kind == wire.Group {
+		err := t.cfg.CheckMember(t.Tx, t.space, account, account)
+		if refusal, ok := errors.AsType[*wire.Problem](err); ok {
+			return fmt.Errorf("%w: space %s: %w", leaver.ErrDeferred, t.space.ID, refusal)
+		} else if err != nil {
+			return err
+		}
+	}
 	added, err := t.Exec(restoreMember, t.space.ID, account)
 	if err != nil {
 		return err
@@ -147,14 +157,14 @@ func (e Editor) resumeMember(account string) error {
 		return err
 	}
 	if added == 0 { // a direct space
-		return e.announceMembers("")
+		return e.startEpoch()
 	}
 	space, err := ReadSpace(t.Tx, account, t.space.ID)
-	if err == nil && (space.Moderated || space.Role == wire.Moderator) {
-		err = e.updateActingModerator(space.Role == wire.Moderator)
+	if err == nil {
+		err = electActingModerator(t.Tx, t.space.ID)
 	}
 	if err == nil {
-		err = e.announceMembers(wire.Joined, account)
+		err = e.announceMember(wire.Joined, account)
 	}
 	if err == nil { // the notice has marked everything as read for its sender
 		_, err = t.Exec(setRead, space.Read, space.ID, account)
@@ -162,52 +172,52 @@ func (e Editor) resumeMember(account string) error {
 	return err
 }
 
-// updateActingModerator appoints one if the space needs it, after relieving the present ones if asked to.
-func (e Editor) updateActingModerator(relieve bool) error {
-	t := e.t
-	if relieve {
-		if _, err := t.Exec(relieveActing, t.space.ID); err != nil {
-			return err
+// resumeAdded restores the suspended memberships of the active accounts that a change adds. It returns
+// the additions, from which a repair omits the accounts that may still not join.
+func (e Editor) resumeAdded(in wire.MemberChange) (added []wire.Member, err error) {
+	suspended, err := store.All(e.t.Tx, listSuspendedOf, []any{e.t.space.ID}, scanText)
+	for _, m := range in.Add {
+		if slices.Contains(suspended, m.Account) {
+			err := e.resumeMember(m.Account)
+			if deferred := errors.Is(err, leaver.ErrDeferred); deferred && in.IsRepair() {
+				continue
+			} else if err != nil && !deferred { // roster.add reports the refusal
+				return nil, err
+			}
 		}
+		added = append(added, m)
 	}
-	stored, err := readMembers(t.Tx, t.space.ID)
-	var members []membership.Member
-	for _, m := range stored {
-		members = append(members, membership.Member{Account: m.Account, Moderator: m.Role == wire.Moderator})
-	}
-	if next := membership.FindActingModerator(t.space.Domain, members); next != "" && err == nil {
-		_, err = t.Exec(assignRole, wire.Moderator, true, t.space.ID, next)
-	}
-	return err
+	return added, err
 }
 
-// announceMembers starts a new epoch with the stored members. Each of the accounts gets a notice of
-// the kind in its own name, because no member has made the change.
-func (e Editor) announceMembers(kind string, accounts ...string) error {
-	t := e.t
-	members, err := readMembers(t.Tx, t.space.ID)
+// startEpoch starts a new epoch with the stored members, and tells them and those who have left.
+func (e Editor) startEpoch(left ...string) error {
+	members, err := readMembers(e.t.Tx, e.t.space.ID)
 	if err != nil {
 		return err
 	}
-	r := newRoster(t, members)
-	if kind == wire.Left {
-		r.left = slices.Clone(accounts)
-	}
-	if err := r.save(); err != nil {
-		return err
-	}
-	return t.appendOwnNotices(kind, accounts)
+	r := newRoster(e.t, members)
+	r.left = left
+	return r.save()
 }
 
-// appendOwnNotices appends a notice for each account, with that account as its sender.
-func (t *transaction) appendOwnNotices(kind string, accounts []string) error {
-	defer func(actor string) { t.actor = actor }(t.actor)
-	for _, t.actor = range accounts {
-		if err := t.appendNotice(kind, []string{t.actor}); err != nil {
-			return err
-		}
+// announceMember starts a new epoch with a notice in the account's own name, because no member has
+// made the change.
+func (e Editor) announceMember(kind, account string) error {
+	var left []string
+	if kind == wire.Left {
+		left = []string{account}
 	}
-	return nil
+	if err := e.startEpoch(left...); err != nil {
+		return err
+	}
+	return e.t.appendNoticeFrom(account, kind, []string{account})
+}
+
+func (t *transaction) appendNoticeFrom(sender, kind string, accounts []string) error {
+	defer func(actor string) { t.actor = actor }(t.actor)
+	t.actor = sender
+	return t.appendNotice(kind, accounts)
 }
 
 var checkActingFor = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_leaver l JOIN msg_member m ON m.space = l.space
@@ -221,6 +231,10 @@ func (r *roster) removeSuspended(account string) error {
 	} else if acting && t.space.Moderated {
 		return wire.Errorf(wire.CodeForbidden, "%v", membership.ErrActing)
 	}
-	_, err := t.Exec(deleteLeaver, t.space.ID, account)
+	if found, err := t.Exec(deleteLeaver, t.space.ID, account); err != nil || found == 0 {
+		return err
+	}
+	r.changed = true
+	_, err := t.Exec(insertDeparture, t.space.ID, account)
 	return err
 }

@@ -18,7 +18,7 @@ func TestActingModeratorFollowsLeavers(t *testing.T) {
 			{alice, "", bob},
 			{alice, "", bob},
 			{bob, "", carol},
-			{"", bob, carol},
+			{"", bob, bob},
 			{"", alice, alice},
 			{"", alice, alice},
 			{bob, "", alice},

@@ -78,6 +78,10 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := t.updateDepartures(in); err != nil {
 			return err
 		}
+		added, err := Editor{t}.resumeAdded(in)
+		if err != nil {
+			return err
+		}
 		members, err := readMembers(t.Tx, id)
 		if err != nil {
 			return err
@@ -86,7 +90,7 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := r.remove(in.Remove); err != nil {
 			return err
 		}
-		if err := r.add(in.Add); err != nil {
+		if err := r.add(added); err != nil {
 			return err
 		}
 		if err := t.chargeQuotas(ctx, 0, len(r.joined)); err != nil {
@@ -95,16 +99,20 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := r.keepModerator(members); err != nil || !r.changed {
 			return err
 		}
+		if err := keepActingModerator(t.Tx, id); err != nil {
+			return err
+		}
 		if err := r.save(); err != nil {
 			return err
 		}
-		if err := t.appendNotice(wire.Left, r.left); err != nil {
+		sender := actor
+		if in.IsRepair() && !in.IsLeave(actor) {
+			sender = wire.NameUnknownSender(t.space.Domain)
+		}
+		if err := t.appendNoticeFrom(sender, wire.Left, r.left); err != nil {
 			return err
 		}
-		if in.Epoch != 0 { // a repair: only the KMS knows who added them
-			return t.appendOwnNotices(wire.Joined, r.joined)
-		}
-		return t.appendNotice(wire.Joined, r.joined)
+		return t.appendNoticeFrom(sender, wire.Joined, r.joined)
 	})
 }
 

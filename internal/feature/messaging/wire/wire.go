@@ -103,7 +103,7 @@ type Member struct {
 type Members struct {
 	Epoch    int64    `json:"epoch"`
 	Members  []Member `json:"members" nullable:"false"`
-	Departed []string `json:"departed,omitempty" doc:"Accounts of other organizations that have left, and that a member must still remove at the KMS."`
+	Departed []string `json:"departed,omitempty" doc:"Accounts of other organizations that have left, or leavers that were removed, and that a member must still remove at the KMS."`
 }
 
 // NewSpace registers a KMS resource as a space.
@@ -121,6 +121,13 @@ type MemberChange struct {
 	Remove []string `json:"remove,omitempty" maxItems:"1000"`
 	Epoch  int64    `json:"epoch,omitempty" doc:"If set, the change applies only in this epoch."`
 }
+
+// IsRepair reports whether the change copies a difference from the KMS, whoever caused it.
+func (c MemberChange) IsRepair() bool { return c.Epoch != 0 }
+
+// NameUnknownSender returns the sender of a repair's notices, which is no account. Only the KMS knows
+// who made the change, and a repairer who could name the author could frame any member.
+func NameUnknownSender(domain string) string { return AccountName("unknown", domain) }
 
 // IsLeave reports whether the change does nothing but remove the actor.
 func (c MemberChange) IsLeave(actor string) bool {

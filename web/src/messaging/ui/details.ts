@@ -18,6 +18,8 @@ import { badgeAvatar, describeAffiliation, externalTag, isExternal, nameOf } fro
 import { canAskForNotifications } from './notifications';
 import { renewPush } from './pushsetup';
 
+interface ListedMember extends Member { readonly suspended?: boolean }
+
 const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
 const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;
 
@@ -51,22 +53,22 @@ export function details(context: Context, space: Space): Part {
       allow.hidden = !canAskForNotifications();
       drawTitle(space.info.title);
       drawNotify(space.info.notify);
-      const listed = space.members.current ?? [];
-      setChildren(members, rows.sync(listed, ({ account, moderator, addedBy }) => `${account} ${moderator} ${addedBy}`,
+      const absent = space.members.suspended.map((account) => ({ account, moderator: false, read: 0, suspended: true }));
+      const listed: ListedMember[] = [...space.members.current ?? [], ...absent];
+      setChildren(members, rows.sync(listed, ({ account, moderator, addedBy, suspended }) => `${account} ${moderator} ${addedBy} ${suspended}`,
         (member) => memberRow(context, space, space.info.peer ? { ...member, moderator: false, addedBy: '' } : member)).map((row) => row.element));
     },
   };
 }
 
-function memberRow(context: Context, space: Space, { account, moderator, addedBy }: Member): Part {
+function memberRow(context: Context, space: Space, { account, moderator, addedBy, suspended }: ListedMember): Part {
   const { client } = context;
   const own = account === client.account;
   const who = h('span', { class: 'msg-person' });
   const more = iconButton('more', raw(''), 'member-menu');
-  more.hidden = own || space.info.peer !== '';
   const listActions = (): Entry[] => {
-    const entries: Entry[] = [{ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void perform(context, visitDirect(context, account)) }];
-    if (space.info.moderator && !space.info.host && !moderator) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
+    const entries: Entry[] = suspended ? [] : [{ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void perform(context, visitDirect(context, account)) }];
+    if (space.info.moderator && !space.info.host && !moderator && !suspended) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
     const remove = (): void => confirmAction(m('removeTitle', { name: nameOf(client, account) }), m('removeText'), m('remove'), () => space.members.remove(account));
     if (canManageMembers(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: remove });
     return entries;
@@ -76,10 +78,14 @@ function memberRow(context: Context, space: Space, { account, moderator, addedBy
     const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), botTag(account), isExternal(client, account) && externalTag()];
     who.replaceChildren(badgeAvatar(name, false, presence),
       h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), ...describeAffiliation(client.directory.get(account)),
+        suspended ? h('span', { class: 'help msg-suspended' }, m('suspendedMember')) : null,
         adder ? h('span', { class: 'help msg-added-by' }, m('addedBy', { name: adder })) : null));
   });
   return {
     element: h('li', { data: { account } }, who, more, menuFor(more, m('more'), listActions)),
-    update: () => draw(nameOf(client, account), client.activity.getPresence(account), addedBy ? nameOf(client, addedBy) : null),
+    update() {
+      more.hidden = own || space.info.peer !== '' || (suspended === true && !canManageMembers(space));
+      draw(nameOf(client, account), client.activity.getPresence(account), addedBy ? nameOf(client, addedBy) : null);
+    },
   };
 }

@@ -1,0 +1,66 @@
+package spaces
+
+import (
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/membership"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+var (
+	// Without a stored creator, a moderator among the first members is taken for it, as in readRules.
+	getElection = Domain.Query(`SELECT s.domain, s.moderated, s.incumbency,
+		coalesce(nullif(s.creator, ''), (SELECT min(m.account) FROM msg_member m WHERE m.space = s.id AND m.role = 'moderator' AND NOT m.acting AND m.joined_version = 0), ''),
+		EXISTS (SELECT 1 FROM msg_leaver l WHERE l.space = s.id AND l.role = 'moderator') FROM msg_space s WHERE s.id = ?`)
+	setIncumbency = Domain.Query(`UPDATE msg_space SET incumbency = ? WHERE id = ?`)
+)
+
+func readElection(tx *store.Tx, space string) (e membership.Election, err error) {
+	if err := tx.One(getElection, []any{space}, &e.Space.Domain, &e.Space.Moderated, &e.Incumbency, &e.Space.Creator, &e.Vacant); err != nil {
+		return e, err
+	}
+	members, err := readAssignments(tx, space)
+	for _, m := range members {
+		e.AddMember(m.Account, m.Role == wire.Moderator, m.Acting)
+	}
+	return e, err
+}
+
+// electActingModerator follows the suspension or the return of a member.
+func electActingModerator(tx *store.Tx, space string) error {
+	e, err := readElection(tx, space)
+	if err != nil {
+		return err
+	}
+	return applyElection(tx, space, e)
+}
+
+// keepActingModerator follows any other change of the members or their roles.
+func keepActingModerator(tx *store.Tx, space string) error {
+	e, err := saveIncumbency(tx, space)
+	if err != nil {
+		return err
+	}
+	return applyElection(tx, space, e)
+}
+
+func saveIncumbency(tx *store.Tx, space string) (membership.Election, error) {
+	e, err := readElection(tx, space)
+	if err == nil {
+		e.KeepIncumbent()
+		_, err = tx.Exec(setIncumbency, e.Incumbency, space)
+	}
+	return e, err
+}
+
+func applyElection(tx *store.Tx, space string, e membership.Election) error {
+	for _, m := range e.ListChanges() {
+		role := wire.Participant
+		if m.Moderator {
+			role = wire.Moderator
+		}
+		if _, err := tx.Exec(assignRole, role, m.Moderator, space, m.Account); err != nil {
+			return err
+		}
+	}
+	return nil
+}
