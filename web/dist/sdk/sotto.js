@@ -5657,7 +5657,7 @@ async function ec() {
 		return !1;
 	}
 	let t, n = await new Promise((n) => {
-		t = setTimeout(() => n(!1), Zs), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
+		t = setTimeout(() => n(!0), Zs), e.onerror = () => n(!1), e.onmessage = ({ data: e }) => {
 			e.type === "selfTested" && n(e.passed);
 		}, e.postMessage({ type: "selfTest" });
 	});
@@ -10672,7 +10672,7 @@ var sv = class {
 	async request(e, t, n = {}) {
 		let { status: r, headers: i, body: a } = await this.send(e, t, n), o = i["dpop-nonce"];
 		if (o && (this.nonce = o), r < 400) return a;
-		let { code: s = "internal", detail: c = "" } = a ?? {};
+		let { code: s } = a ?? {};
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
@@ -10681,10 +10681,7 @@ var sv = class {
 		throw cv({
 			status: r,
 			headers: i,
-			body: {
-				code: s,
-				detail: c
-			}
+			body: a
 		});
 	}
 	close() {
@@ -10719,8 +10716,8 @@ var sv = class {
 	}
 };
 function cv({ headers: e, body: t }) {
-	let { code: n = "internal", detail: r = "" } = t ?? {};
-	return new i(n, r, 1e3 * (Number(e["retry-after"]) || 0));
+	let { type: n, code: r = "internal", detail: a = "" } = t ?? {};
+	return new i(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, a, 1e3 * (Number(e["retry-after"]) || 0));
 }
 // src/account/issuer.ts
 var lv = 16, uv = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => x((await ge(v(_(e), y(0, 1), t))).subarray(0, lv))));
@@ -11672,14 +11669,77 @@ function Kv(e, t, n) {
 		renewAt: Date.now() + 800 * e.expiresIn
 	};
 }
-// src/account/name.ts
-var qv = [
+// src/account/confirmationservice.ts
+async function qv(e, t, n = {}) {
+	return JSON.parse(await e.runCommand({
+		name: t,
+		bearer: "-",
+		input: JSON.stringify(n)
+	}));
+}
+function Jv(e) {
+	return new TextDecoder().decode(S(e.split(".")[1] ?? "")).includes("\"unc\":");
+}
+var Yv = class {
+	host;
+	triedCode = "";
+	constructor(e) {
+		this.host = e;
+	}
+	async readOwn() {
+		let e = await this.host.vault.get("session");
+		if (!e || !Jv(e.grant.kmsToken)) return null;
+		let { code: t, cause: n = "", address: r = "" } = await qv(await this.host.keys(), "get-sign-in");
+		if (!t) return null;
+		if (t !== this.triedCode) {
+			let e = await this.confirm(t).then(() => "", (e) => a(e).code);
+			if (!e) return null;
+			e === "wrong_code" && (this.triedCode = t);
+		}
+		return {
+			code: t,
+			cause: n,
+			address: r
+		};
+	}
+	findWaiting() {
+		return this.useConfirmer(() => Promise.resolve());
+	}
+	async confirm(e) {
+		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
+		if (!await this.useConfirmer((e) => qv(e, "confirm-own-sign-in", { code: t }))) throw new i("wrong_code");
+	}
+	async useConfirmer(e) {
+		for (let t of await this.listDevices()) {
+			let n = await this.host.request("POST", "/v1/session/confirmation", { device: t }).catch((e) => {
+				if (a(e).code !== "not_found") throw e;
+			});
+			if (!n) continue;
+			let r = await this.host.connectKms(n.email, {
+				id: "confirm",
+				device: t,
+				token: () => Promise.resolve(n.kmsToken)
+			});
+			try {
+				if ((await qv(r, "get-sign-in")).waiting === 0) continue;
+				return await e(r), n.email;
+			} finally {
+				r.close();
+			}
+		}
+		return "";
+	}
+	async listDevices() {
+		let e = await this.host.vault.get("session");
+		return [...(await this.host.vault.get("retiredKeys") ?? []).filter(({ user: t }) => !e || t === e.grant.user.id), ...e ? [e] : []].slice(-3).reverse().map(({ device: e }) => e);
+	}
+}, Xv = [
 	[/Edg(A|iOS)?\//, "Edge"],
 	[/OPR\//, "Opera"],
 	[/Firefox\/|FxiOS\//, "Firefox"],
 	[/Chrom(e|ium)\/|CriOS\//, "Chrome"],
 	[/Safari\//, "Safari"]
-], Jv = [
+], Zv = [
 	[/iPhone/, "iPhone"],
 	[/iPad/, "iPad"],
 	[/Android/, "Android"],
@@ -11688,12 +11748,12 @@ var qv = [
 	[/Mac OS X/, "macOS"],
 	[/Linux/, "Linux"]
 ];
-function Yv(e) {
+function Qv(e) {
 	let t = (t) => t.find(([t]) => t.test(e))?.[1] ?? "";
-	return [t(qv), t(Jv)].filter(Boolean).join(" · ");
+	return [t(Xv), t(Zv)].filter(Boolean).join(" · ");
 }
 // src/account/signinservice.ts
-var Xv = class {
+var $v = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -11734,7 +11794,7 @@ var Xv = class {
 	finish() {
 		return this.pending.finish();
 	}
-}, Zv = "/api/v1/messaging", Qv = 65536, $v = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), ey = (e) => e.slice(e.lastIndexOf("@") + 1), ty = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, ny = 3e3, ry = 5e3, iy = (e, t) => `${e}/${t}`, ay = class {
+}, ey = "/api/v1/messaging", ty = 65536, ny = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), ry = (e) => e.slice(e.lastIndexOf("@") + 1), iy = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, ay = 3e3, oy = 5e3, sy = (e, t) => `${e}/${t}`, cy = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -11748,17 +11808,17 @@ var Xv = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: iy(e, t),
+			key: sy(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < ny || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < ay || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(iy(e, t))?.keys() ?? []];
+		return [...this.typists.get(sy(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -11781,13 +11841,13 @@ var Xv = class {
 		this.states.set(e, t), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = iy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), ry)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = sy(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), oy)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
-}, oy = 3e4, sy = 4e3, cy = 6, ly = /* @__PURE__ */ new Set([
+}, ly = 3e4, uy = 4e3, dy = 6, fy = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -11796,19 +11856,19 @@ var Xv = class {
 	"internal",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), uy = (e, t) => a(e).code === t, dy = (e) => ly.has(a(e).code);
-function fy(e) {
-	return Math.min(200 * 2 ** e, sy) * (.5 + Math.random() / 2);
+]), py = (e, t) => a(e).code === t, my = (e) => fy.has(a(e).code);
+function hy(e) {
+	return Math.min(200 * 2 ** e, uy) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!dy(e) || t + 1 === cy) throw e;
-		await new Promise((e) => setTimeout(e, fy(t)));
+		if (!my(e) || t + 1 === dy) throw e;
+		await new Promise((e) => setTimeout(e, hy(t)));
 	}
 }
-var py = class {
+var gy = class {
 	backend;
 	nonce = "";
 	constructor(e) {
@@ -11829,8 +11889,8 @@ var py = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + Zv + t, {
-			signal: AbortSignal.timeout(oy),
+		let a = await this.authorize(e, t, r), o = await fetch(this.backend.origin + ey + t, {
+			signal: AbortSignal.timeout(ly),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -11851,7 +11911,7 @@ var py = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, Zv + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, ey + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -11861,21 +11921,21 @@ var py = class {
 			dpop: r.dpop ?? ""
 		};
 	}
-}, my = 200, hy = 320, gy = 16, _y = 5e3, vy = class {
+}, _y = 200, vy = 320, yy = 16, by = 5e3, xy = class {
 	services;
 	suffix;
 	cache = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${ey(e.backend.account)}`;
+		this.services = e, this.suffix = `@${ry(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= hy).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
-		for (let e = 0; e < t.length; e += my) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + my)))));
+		let t = e.filter((e) => e.length <= vy).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = [];
+		for (let e = 0; e < t.length; e += _y) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + _y)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -11885,13 +11945,13 @@ var py = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(ey)])].slice(0, gy), n = (e) => t.indexOf(ey(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(ry)])].slice(0, yy), n = (e) => t.indexOf(ry(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e);
 				this.services.changed();
-			}, _y));
+			}, by));
 		}
 	}
 	remember(e) {
@@ -11908,9 +11968,9 @@ var py = class {
 		for (let e of t) this.cache.set(e.account, e);
 		return t;
 	}
-}, yy = 65535, by = 4294967295, xy = 20, Sy = 45, Cy = 8, wy = 2056, Ty;
-function Ey(e, t) {
-	let n = Ty ??= Int32Array.from({ length: 256 }, (e, t) => {
+}, Sy = 65535, Cy = 4294967295, wy = 20, Ty = 45, Ey = 8, Dy = 2056, Oy;
+function ky(e, t) {
+	let n = Oy ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 3988292384 : 0);
 		return t;
 	}), r = ~e;
@@ -11918,7 +11978,7 @@ function Ey(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function Dy(e) {
+function Ay(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -11928,7 +11988,7 @@ function Dy(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* Oy(e) {
+async function* jy(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -11936,41 +11996,41 @@ async function* Oy(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* ky(e, t) {
-	let n = $(2, wy, Cy, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
+async function* My(e, t) {
+	let n = $(2, Dy, Ey, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], a = 0;
 	for await (let t of e) {
-		let e = _(t.name), o = v($(4, 67324752), $(2, xy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = _(t.name), o = v($(4, 67324752), $(2, wy), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield o;
 		let [s, c, l] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) s = Ey(s, e), c += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) s = ky(s, e), c += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of Oy(Dy(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
-		if (Math.max(c, l) >= by) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of jy(Ay(u()).pipeThrough(new CompressionStream("deflate-raw")))) l += e.length, yield e;
+		if (Math.max(c, l) >= Cy) throw new i("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 134695760, s, l, c);
 		yield d;
-		let f = a >= by ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Sy : xy;
-		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, by)), e, f)), a += o.length + l + d.length;
+		let f = a >= Cy ? v($(2, 1, 8), $(8, a)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? Ty : wy;
+		r.push(v($(4, 33639248), $(2, p, p), n, $(4, s, l, c), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(a, Cy)), e, f)), a += o.length + l + d.length;
 	}
-	yield* r, yield Ay(r.length, r.reduce((e, t) => e + t.length, 0), a);
+	yield* r, yield Ny(r.length, r.reduce((e, t) => e + t.length, 0), a);
 }
-function Ay(e, t, n) {
-	let r = Math.min(e, yy), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, by), Math.min(n, by)), $(2, 0));
-	return e < yy && t < by && n < by ? i : v($(4, 101075792), $(8, 44), $(2, Sy, Sy), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
+function Ny(e, t, n) {
+	let r = Math.min(e, Sy), i = v($(4, 101010256), $(2, 0, 0, r, r), $(4, Math.min(t, Cy), Math.min(n, Cy)), $(2, 0));
+	return e < Sy && t < Cy && n < Cy ? i : v($(4, 101075792), $(8, 44), $(2, Ty, Ty), $(4, 0, 0), $(8, e, e, t, n), $(4, 117853008, 0), $(8, n + t), $(4, 1), i);
 }
 // src/messaging/export.ts
-var jy = 1, My = "the content cannot be decrypted";
-function Ny(e) {
+var Py = 1, Fy = "the content cannot be decrypted";
+function Iy(e) {
 	return [...e.replaceAll("..", "_")].slice(-50).join("").replace(/[^\p{L}\p{N}\p{M}.-]/gu, "_").replace(/\.+$/, "");
 }
-var Py = (e) => e.length > 0 ? e : void 0;
-async function* Fy(e, t = []) {
+var Ly = (e) => e.length > 0 ? e : void 0;
+async function* Ry(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var Iy = class {
+var zy = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -11980,7 +12040,7 @@ var Iy = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return Dy(ky(this.listEntries(e, t), this.started));
+		return Ay(My(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -12008,7 +12068,7 @@ var Iy = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: Fy(a, n)
+					content: Ry(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -12018,7 +12078,7 @@ var Iy = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: jy,
+			format: Py,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -12026,7 +12086,7 @@ var Iy = class {
 		};
 		yield {
 			name: "export.json",
-			content: Fy({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
+			content: Ry({ value: _(`${JSON.stringify(s, null, 2)}\n`) })
 		}, a();
 	}
 	async *readSpace(e, t, n) {
@@ -12037,7 +12097,7 @@ var Iy = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: s || void 0,
-				error: o ? My : void 0
+				error: o ? Fy : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (s && a(e).code === "forbidden") return [];
 				throw e;
@@ -12054,10 +12114,10 @@ var Iy = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* Oy(e.files.open(t));
+			yield* jy(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = a(e);
-			if (dy(e) || t === "unauthorized") throw e;
+			if (my(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -12067,7 +12127,7 @@ var Iy = class {
 		for (let e of [o, ...p ?? []].flat()) e && this.accounts.add(e);
 		t.unreadable && this.gaps++;
 		let h = (d?.files ?? []).map((t, i) => {
-			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Ny(t.name)}`;
+			let a = `spaces/${e.id}/files/${r}-${i + 1}-${Iy(t.name)}`;
 			return n.set(a, t), {
 				name: t.name,
 				type: t.type || void 0,
@@ -12085,14 +12145,14 @@ var Iy = class {
 			deleted: u || void 0,
 			text: d?.text || void 0,
 			meeting: d?.meeting,
-			accounts: Py(f),
+			accounts: Ly(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: Py(h),
-			error: t.unreadable ? My : void 0
+			files: Ly(h),
+			error: t.unreadable ? Fy : void 0
 		};
 	}
-}, Ly = class {
+}, By = class {
 	space;
 	transport;
 	report;
@@ -12141,17 +12201,17 @@ var Iy = class {
 	}
 };
 // src/messaging/marks.ts
-async function Ry({ kms: e }, t, n) {
+async function Vy({ kms: e }, t, n) {
 	try {
 		return await e.markResource(t, n), !0;
 	} catch (e) {
-		if (uy(e, "bad_request")) return !1;
-		throw n === "direct" && uy(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
+		if (py(e, "bad_request")) return !1;
+		throw n === "direct" && py(e, "conflict") ? new i("foreign_member", "a third account could be given access to this direct space") : e;
 	}
 }
 // src/messaging/attachment.ts
-var zy = 2 ** 31, By = 4 << 20, Vy = 12, Hy = 255, Uy = (e) => Math.max(1, Math.ceil(e / By));
-function Wy(e) {
+var Hy = 2 ** 31, Uy = 4 << 20, Wy = 12, Gy = 255, Ky = (e) => Math.max(1, Math.ceil(e / Uy));
+function qy(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: he(t),
@@ -12159,71 +12219,71 @@ function Wy(e) {
 		size: e
 	};
 }
-function Gy(e = []) {
+function Jy(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function Ky(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Hy ? [
+function Yy(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > Gy ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var qy = (e) => typeof e == "object" && e ? e : {}, Jy = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function Yy(e) {
-	let { id: t, key: n, size: r } = qy(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Jy(r, 0, zy) ? {
+var Xy = (e) => typeof e == "object" && e ? e : {}, Zy = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function Qy(e) {
+	let { id: t, key: n, size: r } = Xy(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && Zy(r, 0, Hy) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function Xy(e) {
-	let [t, { width: n, height: r }] = [Yy(e), qy(e)];
-	return t && t.size <= 524288 && Jy(n, 1, 1024) && Jy(r, 1, 1024) ? {
+function $y(e) {
+	let [t, { width: n, height: r }] = [Qy(e), Xy(e)];
+	return t && t.size <= 524288 && Zy(n, 1, 1024) && Zy(r, 1, 1024) ? {
 		...t,
 		width: n,
 		height: r
 	} : null;
 }
-function Zy(e) {
+function eb(e) {
 	return (Array.isArray(e) ? e : []).slice(0, 10).flatMap((e) => {
-		let { name: t, type: n, preview: r } = qy(e), [i, a] = [Yy(e), Xy(r)];
+		let { name: t, type: n, preview: r } = Xy(e), [i, a] = [Qy(e), $y(r)];
 		return !i || typeof t != "string" ? [] : [{
 			...i,
-			name: Ky(t),
+			name: Yy(t),
 			...typeof n == "string" && n ? { type: n } : {},
 			...a ? { preview: a } : {}
 		}];
 	});
 }
-function Qy({ id: e, size: t }, n) {
+function tb({ id: e, size: t }, n) {
 	return v(...["sotto messaging 1 file", e].map(_).flatMap((e) => [y(e.length, 4), e]), y(t, 8), y(n, 8));
 }
-var $y = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
-async function eb(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(Vy));
+var nb = ({ key: e }, t) => crypto.subtle.importKey("raw", S(e), "AES-GCM", !1, [t]);
+async function rb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(Wy));
 	return v(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: Qy(e, t)
-	}, await $y(e, "encrypt"), n)));
+		additionalData: tb(e, t)
+	}, await nb(e, "encrypt"), n)));
 }
-async function tb(e, t, n) {
+async function ib(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, Vy),
-		additionalData: Qy(e, t)
-	}, a = await crypto.subtle.decrypt(r, await $y(e, "decrypt"), n.subarray(Vy)).catch(() => null);
+		iv: n.subarray(0, Wy),
+		additionalData: tb(e, t)
+	}, a = await crypto.subtle.decrypt(r, await nb(e, "decrypt"), n.subarray(Wy)).catch(() => null);
 	if (a?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new i("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(a);
 }
 // src/messaging/envelope.ts
-var nb = "sotto messaging 1", rb = 128, ib = 12, ab = 16, ob = 64;
-function sb({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var ab = "sotto messaging 1", ob = 128, sb = 12, cb = 16, lb = 64;
+function ub({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return v(...[
-		nb,
+		ab,
 		e,
 		t,
 		n,
@@ -12231,34 +12291,34 @@ function sb({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(_).flatMap((e) => [y(e.length, 4), e]), y(a, 8), y(o, 8));
 }
-function cb(e) {
+function db(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: _(`${nb} content`)
+		info: _(`${ab} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-function lb(e) {
-	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / rb) * rb).fill(32);
+function fb(e) {
+	let t = _(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / ob) * ob).fill(32);
 	return n.set(t), n;
 }
-function ub(e) {
-	return ib + lb(e).length + ab;
+function pb(e) {
+	return sb + fb(e).length + cb;
 }
-async function db(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(ib)), i = await crypto.subtle.encrypt({
+async function mb(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(sb)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: sb(t)
-	}, e, lb(n));
+		additionalData: ub(t)
+	}, e, fb(n));
 	return btoa(Array.from(v(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function fb(e) {
+function hb(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -12267,48 +12327,48 @@ function fb(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > ob) return null;
+		if ("[{".includes(e) && ++r > lb) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function pb(e, t, n) {
+async function gb(e, t, n) {
 	try {
 		let r = S(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, ib),
-			additionalData: sb(t)
+			iv: r.subarray(0, sb),
+			additionalData: ub(t)
 		};
-		return fb(await crypto.subtle.decrypt(i, e, r.subarray(ib)));
+		return hb(await crypto.subtle.decrypt(i, e, r.subarray(sb)));
 	} catch {
 		return null;
 	}
 }
 // src/messaging/message.ts
-var mb = 32, hb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function gb(e) {
+var _b = 32, vb = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function yb(e) {
 	let { text: t = "", mentions: n, meeting: r } = e ?? {};
 	if (!e || typeof t != "string") return null;
-	let i = Zy(e.files);
+	let i = eb(e.files);
 	return {
 		text: t,
-		mentions: hb(n),
+		mentions: vb(n),
 		...i.length > 0 ? { files: i } : {},
 		...typeof r == "string" && r ? { meeting: r } : {}
 	};
 }
-function _b(e) {
-	if (ub(e) > 65536) throw new i("too_large", `a message has at most ${Qv} bytes of ciphertext`);
+function bb(e) {
+	if (pb(e) > 65536) throw new i("too_large", `a message has at most ${ty} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new i("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new i("too_large", "a message has at most 100 mentions");
 }
-function vb(e) {
+function xb(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function yb(e, t, n) {
+async function Sb(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0, accounts: d = [] } = n, [f, p] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -12318,14 +12378,14 @@ async function yb(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: hb((await e.open({
-			...vb(n),
+		emoji: vb((await e.open({
+			...xb(n),
 			resource: t,
 			sender: r.sender
 		}, r.content))?.emoji)
 	})))]), m = /* @__PURE__ */ new Map();
-	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= mb && m.set(n, [...m.get(n) ?? [], e]);
-	let h = gb(f), g = !!n.deletedBy;
+	for (let { account: e, emoji: t } of p) for (let n of new Set(t)) n && n.length <= _b && m.set(n, [...m.get(n) ?? [], e]);
+	let h = yb(f), g = !!n.deletedBy;
 	return {
 		sequence: r,
 		version: i,
@@ -12344,12 +12404,12 @@ async function yb(e, t, n) {
 	};
 }
 // src/messaging/outbox.ts
-var bb = /* @__PURE__ */ new Set([
+var Cb = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), xb = class {
+]), wb = class {
 	store;
 	submit;
 	changed;
@@ -12395,7 +12455,7 @@ var bb = /* @__PURE__ */ new Set([
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
 				let { code: n } = a(e);
-				if (dy(e) || bb.has(n)) throw e;
+				if (my(e) || Cb.has(n)) throw e;
 				return this.store.setError(t, n);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -12411,16 +12471,16 @@ var bb = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, fy(t.failures++));
+		}, hy(t.failures++));
 	}
-}, Sb = class {
+}, Tb = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
 	}
 	async subscribe({ pushManager: e }) {
 		let { key: t } = await this.transport.call("GET", "/push").catch((e) => {
-			throw uy(e, "not_found") ? new i("no_push") : e;
+			throw py(e, "not_found") ? new i("no_push") : e;
 		}), n = S(t), r;
 		try {
 			let t = await e.getSubscription(), i = new Uint8Array(t?.options.applicationServerKey ?? /* @__PURE__ */ new ArrayBuffer(0));
@@ -12439,15 +12499,15 @@ var bb = /* @__PURE__ */ new Set([
 	}
 	async unsubscribe() {
 		await this.transport.call("DELETE", "/push/subscription").catch((e) => {
-			if (!uy(e, "not_found")) throw e;
+			if (!py(e, "not_found")) throw e;
 		});
 	}
-}, Cb = "[\\p{Script=Latin}\\p{Nd}]", wb = RegExp(`^${Cb}`, "u"), Tb = RegExp(`${Cb}$`, "u"), Eb = /[^][\p{M}\uff9e\uff9f]*/gu, Db = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Ob = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function kb(e, t) {
-	let n = t.map(Db).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (wb.test(e) ? `(?<!${Cb})` : "") + Ob(e) + (Tb.test(e) ? `(?!${Cb})` : ""));
+}, Eb = "[\\p{Script=Latin}\\p{Nd}]", Db = RegExp(`^${Eb}`, "u"), Ob = RegExp(`${Eb}$`, "u"), kb = /[^][\p{M}\uff9e\uff9f]*/gu, Ab = (e) => e.normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), jb = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Mb(e, t) {
+	let n = t.map(Ab).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (Db.test(e) ? `(?<!${Eb})` : "") + jb(e) + (Ob.test(e) ? `(?!${Eb})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(Eb)) for (r += Db(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(kb)) for (r += Ab(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -12461,32 +12521,32 @@ function kb(e, t) {
 	}
 	return a;
 }
-function Ab(e, t) {
-	let n = Db(e), r = Db(t).split(/\s+/).filter(Boolean).map((e) => {
-		let t = (wb.test(e) ? `(?<!${Cb})` : "") + Ob(e) + (Tb.test(e) ? `${Cb}*` : "");
+function Nb(e, t) {
+	let n = Ab(e), r = Ab(t).split(/\s+/).filter(Boolean).map((e) => {
+		let t = (Db.test(e) ? `(?<!${Eb})` : "") + jb(e) + (Ob.test(e) ? `${Eb}*` : "");
 		return n.match(new RegExp(t, "gu")) ?? [];
 	});
 	return r.length > 0 && r.every((e) => e.length > 0) ? [...new Set(r.flat())] : null;
 }
 // src/messaging/search.ts
-var jb = 1024, Mb = 50;
-async function Nb(e, t, n) {
+var Pb = 1024, Fb = 50;
+async function Ib(e, t, n) {
 	let { text: r, limit: a = 20 } = n;
-	if (new TextEncoder().encode(r).length > jb) throw new i("too_large", `a query has at most ${jb} bytes`);
-	if (!Number.isInteger(a) || a < 1 || a > Mb) throw new i("bad_request", `limit must be 1 to ${Mb}`);
+	if (new TextEncoder().encode(r).length > Pb) throw new i("too_large", `a query has at most ${Pb} bytes`);
+	if (!Number.isInteger(a) || a < 1 || a > Fb) throw new i("bad_request", `limit must be 1 to ${Fb}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new i("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Fb(t, n, a);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return Rb(t, n, a);
 	try {
-		if ((await e.list()).includes("search")) return await Pb(e, t, {
+		if ((await e.list()).includes("search")) return await Lb(e, t, {
 			...n,
 			limit: a
 		});
 	} catch (e) {
-		if (!uy(e, "no_consent")) throw e;
+		if (!py(e, "no_consent")) throw e;
 	}
-	return Fb(t, n, a);
+	return Rb(t, n, a);
 }
-async function Pb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
+async function Lb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 	let s = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -12508,12 +12568,12 @@ async function Pb(e, t, { text: n, space: r, sender: i, before: a, limit: o }) {
 		scope: "all"
 	};
 }
-function Fb(e, t, n) {
+function Rb(e, t, n) {
 	let r = t.before ? new Date(t.before).getTime() : Infinity, i = [];
 	for (let n of e.filter(({ id: e }) => !t.space || e === t.space)) for (let e of n.listLoaded()) {
 		let { content: a, sender: o, created: s } = e;
 		if (!a || s.getTime() >= r || t.sender && o !== t.sender) continue;
-		let c = (a.files ?? []).map(({ name: e }) => e), l = Ab([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
+		let c = (a.files ?? []).map(({ name: e }) => e), l = Nb([a.text.replace(/<@[^\s<>]+>/g, " "), ...c].join("\n"), t.text);
 		l && i.push({
 			space: n,
 			message: e,
@@ -12530,7 +12590,7 @@ function Fb(e, t, n) {
 	};
 }
 // src/messaging/servicechannel.ts
-var Ib = 429e5, Lb = class {
+var zb = 429e5, Bb = class {
 	services;
 	channel = null;
 	constructor(e) {
@@ -12541,7 +12601,7 @@ var Ib = 429e5, Lb = class {
 	}
 	call(e, t, n) {
 		let r = () => this.attempt(e, t, n);
-		return Q(() => r().catch((e) => uy(e, "stale_channel") ? r() : Promise.reject(e)));
+		return Q(() => r().catch((e) => py(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
 		let { transport: r, backend: { keyring: a, account: o } } = this.services, s = this.channel ??= this.createChannel(), c = () => {
@@ -12551,7 +12611,7 @@ var Ib = 429e5, Lb = class {
 		});
 		try {
 			let s = Date.now() - d;
-			if (s < 0 || s > Ib) throw new i("stale_channel");
+			if (s < 0 || s > zb) throw new i("stale_channel");
 			let c = Bo(), f = {
 				resource: l,
 				key: u,
@@ -12578,7 +12638,7 @@ var Ib = 429e5, Lb = class {
 			if (h.error) throw new i(h.error.code ?? "internal", h.error.detail);
 			return h.output;
 		} catch (e) {
-			throw uy(e, "stale_channel") && c(), e;
+			throw py(e, "stale_channel") && c(), e;
 		}
 	}
 	async createChannel() {
@@ -12592,7 +12652,7 @@ var Ib = 429e5, Lb = class {
 			createdAt: Date.now()
 		};
 	}
-}, Rb = "/events", zb = 2e4, Bb = 3e4, Vb = class {
+}, Vb = "/events", Hb = 2e4, Ub = 3e4, Wb = class {
 	url;
 	transport;
 	listener;
@@ -12603,7 +12663,7 @@ var Ib = 429e5, Lb = class {
 	failures = 0;
 	ready = !1;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + Zv + Rb, this.transport = t, this.listener = n;
+		this.url = e.replace(/^http/, "ws") + ey + Vb, this.transport = t, this.listener = n;
 	}
 	get connected() {
 		return this.ready;
@@ -12611,7 +12671,7 @@ var Ib = 429e5, Lb = class {
 	connect() {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
-		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(zb, () => this.reconnectLater());
+		this.socket = e, e.onopen = () => void this.authenticate(null), e.onclose = () => this.reconnectLater(), e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(Hb, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -12628,12 +12688,12 @@ var Ib = 429e5, Lb = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(fy(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(hy(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(zb, () => this.reconnectLater());
-		let n = await this.transport.authorize("GET", Rb, e).catch(() => null);
+		this.schedule(Hb, () => this.reconnectLater());
+		let n = await this.transport.authorize("GET", Vb, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -12644,43 +12704,43 @@ var Ib = 429e5, Lb = class {
 		}
 	}
 	handleEvent(e) {
-		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(fy(this.failures++), () => void this.authenticate({
+		if (e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(hy(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, this.schedule(Bb, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, this.schedule(Ub, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
 		}
 	}
-}, Hb = 6e5;
-async function Ub({ signal: e, waiting: t }, n) {
+}, Gb = 6e5;
+async function Kb({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Hb)]));
+		let r = await n(AbortSignal.any([e, AbortSignal.timeout(Gb)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!dy(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, fy(r)));
+		if (!my(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, hy(r)));
 	}
 	throw new i("cancelled");
 }
-var Wb = class {
+var qb = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let a = `${this.path}/${e.id}`, { received: o } = await Ub(n, () => this.transport.attempt("PUT", a, { size: e.size }));
+		let a = `${this.path}/${e.id}`, { received: o } = await Kb(n, () => this.transport.attempt("PUT", a, { size: e.size }));
 		for (let s = o;; s++) {
-			if (r?.(Math.min(e.size, s * By)), s >= Uy(e.size)) return;
-			let o = await t.slice(s * By, (s + 1) * By).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, s * Uy)), s >= Ky(e.size)) return;
+			let o = await t.slice(s * Uy, (s + 1) * Uy).arrayBuffer().catch((e) => {
 				throw new i("file_unreadable", String(e));
-			}), c = await eb(e, s, o);
-			await Ub(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
+			}), c = await rb(e, s, o);
+			await Kb(n, (e) => this.transport.fetch("PUT", `${a}/chunks/${s}`, {
 				body: c,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -12688,27 +12748,27 @@ var Wb = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await Ub(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await Kb(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new i("network", String(e));
 		}));
-		return tb(e, t, new Uint8Array(r));
+		return ib(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
-}, Gb = "image/jpeg", Kb = 640, qb = .8, Jb = 50 << 20;
-async function Yb(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Jb) return null;
+}, Jb = "image/jpeg", Yb = 640, Xb = .8, Zb = 50 << 20;
+async function Qb(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > Zb) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, Kb / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, Yb / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: Gb,
-				quality: qb
+				type: Jb,
+				quality: Xb
 			})
 		};
 	} catch {
@@ -12717,7 +12777,7 @@ async function Yb(e) {
 		t?.close();
 	}
 }
-function Xb(e) {
+function $b(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -12736,7 +12796,7 @@ function Xb(e) {
 	return null;
 }
 // src/messaging/documentpreview.ts
-var Zb = 3, Qb = 20, $b = class extends EventTarget {
+var ex = 3, tx = 20, nx = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -12749,25 +12809,25 @@ var Zb = 3, Qb = 20, $b = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await cb(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, Zb);) {
+		let n = await db(await crypto.subtle.importKey("raw", S(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, ex);) {
 			let { data: a } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!a) return [];
-			let o = await pb(n, {
+			let o = await gb(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = Xb(s);
+			}, a), s = S(typeof o?.image == "string" ? o.image : ""), c = $b(s);
 			if (!c || Math.max(c.width, c.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([s], { type: Gb })), t = Number(o?.pages);
+			r.push(new Blob([s], { type: Jb })), t = Number(o?.pages);
 		}
 		let [a] = this.cache.set(e.id, r).keys();
-		return a && this.cache.size > Qb && this.cache.delete(a), r;
+		return a && this.cache.size > tx && this.cache.delete(a), r;
 	}
-}, ex = class {
+}, rx = class {
 	name;
 	size;
 	host;
@@ -12782,7 +12842,7 @@ var Zb = 3, Qb = 20, $b = class extends EventTarget {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = Ky(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = Yy(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -12822,10 +12882,10 @@ var Zb = 3, Qb = 20, $b = class extends EventTarget {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > zy) throw new i("file_too_large", `a file has at most ${zy} bytes`);
-		let r = await this.storeFile(e), a = await Yb(this.source);
+		if (this.size > Hy) throw new i("file_too_large", `a file has at most ${Hy} bytes`);
+		let r = await this.storeFile(e), a = await Qb(this.source);
 		return a && a.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...Wy(a.image.size),
+			...qy(a.image.size),
 			width: a.width,
 			height: a.height
 		}, await this.host.chunks.store(this.preview, a.image, e), this.host.cachePreview(this.preview.id, a.image)), {
@@ -12840,22 +12900,22 @@ var Zb = 3, Qb = 20, $b = class extends EventTarget {
 		if (this.file ??= await r.take(t), this.file) try {
 			return await i(this.file);
 		} catch (e) {
-			if (!uy(e, "upload_missing")) throw e;
+			if (!py(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = Wy(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = qy(this.size), await r.add(this.file, t), i(this.file);
 	}
-}, tx = "sotto.upload ", nx = 1728e5, rx = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+}, ix = "sotto.upload ", ax = 1728e5, ox = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
 ]);
-function ix() {
+function sx() {
 	try {
-		for (let e of Object.keys(localStorage)) e.startsWith(tx) && localStorage.removeItem(e);
+		for (let e of Object.keys(localStorage)) e.startsWith(ix) && localStorage.removeItem(e);
 	} catch {}
 }
-var ax = class {
+var cx = class {
 	backend;
 	writer;
 	resource;
@@ -12866,15 +12926,15 @@ var ax = class {
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(tx))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(ix))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < nx)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < ax)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === rx(e) ? Yy(i) : null;
+					}, a.sealed), o = i?.source === ox(e) ? Qy(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -12888,9 +12948,9 @@ var ax = class {
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: rx(t)
+					source: ox(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(tx + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(ix + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -12901,29 +12961,29 @@ var ax = class {
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(tx + e);
+			localStorage.removeItem(ix + e);
 		} catch {}
 	}
-}, ox = 50, sx = 3e5, cx = class {
+}, lx = 50, ux = 3e5, dx = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new $b(t, r.id), this.host = {
+		this.documents = new nx(t, r.id), this.host = {
 			changed: n,
-			chunks: new Wb(t, r.id),
-			log: new ax(e, i, ty(r)),
+			chunks: new qb(t, r.id),
+			log: new cx(e, i, iy(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new ex(this.host, e);
+		return new rx(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Uy(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === Ky(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -12931,9 +12991,9 @@ var ax = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(sx) }), r = Xb(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(ux) }), r = $b(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new i("file_damaged", "the preview is not a small JPEG image");
-		let a = new Blob([n], { type: Gb });
+		let a = new Blob([n], { type: Jb });
 		return this.cachePreview(e.id, a), a;
 	}
 	fetchDocumentPreview(e) {
@@ -12944,39 +13004,50 @@ var ax = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > ox && this.previews.delete(n);
+		n && this.previews.size > lx && this.previews.delete(n);
 	}
-}, lx = 64, ux = 1e6, dx = 6e4, fx = ({ kind: e }) => e === "joined" || e === "left", px = class e {
+}, fx = 64, px = 1e6, mx = 6e4, hx = ({ kind: e }) => e === "joined" || e === "left", gx = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
+	suspensions = /* @__PURE__ */ new Map();
 	count = 0;
 	constructor(e, t) {
 		this.kms = e, this.resource = t;
 	}
 	async refresh() {
 		for (let e = !0; e;) {
-			let t = this.count, n = await Q(() => this.kms.listChanges(this.resource, t)).catch((e) => {
-				if (uy(e, "bad_request") || uy(e, "forbidden")) return [];
-				throw e;
-			});
+			let t = this.count, n = await this.fetchPage(t);
 			for (let e of n.slice(this.count - t)) {
 				let t = this.byAccount.get(e.authId) ?? [];
-				this.byAccount.set(e.authId, t), t.push(e), this.count++;
+				this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.set(e.authId, this.count), this.count++;
 			}
-			e = n.length === lx && t < ux;
+			e = n.length === fx && t < px;
 		}
 	}
 	async findSuspended(t) {
 		let n = new e(this.kms, this.resource);
 		return await n.refresh(), n.byAccount.get(t)?.find((e) => e.suspendedUri)?.suspendedUri;
 	}
+	async listSuspended() {
+		let e = 0, t = [];
+		for (let [n, r] of this.suspensions) {
+			r >= e + t.length && ([e, t] = [r, await this.fetchPage(r)]);
+			let i = t[r - e];
+			i && !i.suspendedUri && this.suspensions.get(n) === r && this.suspensions.delete(n);
+		}
+		return [...this.suspensions.keys()];
+	}
+	isLeaver(e) {
+		let t = this.byAccount.get(e)?.at(-1);
+		return t !== void 0 && (!!t.removed || !t.actorId);
+	}
 	findAdder(e) {
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e) {
-		return e.some(fx) && await this.refresh(), e.map((e) => {
-			if (!fx(e)) return e;
+		return e.some(hx) && await this.refresh(), e.map((e) => {
+			if (!hx(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e)])), [n = e.sender, r] = new Set(t.values());
 			return {
 				...e,
@@ -12985,16 +13056,22 @@ var ax = class {
 			};
 		});
 	}
+	fetchPage(e) {
+		return Q(() => this.kms.listChanges(this.resource, e)).catch((e) => {
+			if (py(e, "bad_request") || py(e, "forbidden")) return [];
+			throw e;
+		});
+	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).find((e) => !!e.removed == (t === "left") && a(e) <= dx);
-		return s ? s.actorId ?? e : r;
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).find((e) => !!e.removed == (t === "left") && a(e) <= mx);
+		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
-}, mx = 1e4;
-function hx({ authId: e }, t) {
+}, _x = 1e4;
+function vx({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var gx = class {
+var yx = class {
 	services;
 	space;
 	repairMembers;
@@ -13009,39 +13086,39 @@ var gx = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: ty(this.space),
+				resource: iy(this.space),
 				key: o,
 				sender: i
 			}, t));
 			try {
 				return await n(a, s);
 			} catch (e) {
-				throw uy(e, "stale_epoch") && this.forgetKey(), e;
+				throw py(e, "stale_epoch") && this.forgetKey(), e;
 			}
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (this.marked = await Ry(this.services.backend, ty(this.space), "direct"));
+		this.space.peer && !this.marked && (this.marked = await Vy(this.services.backend, iy(this.space), "direct"));
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < mx) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < _x) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(ey).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(ty(t)), c = t.domain === ey(r.account);
-		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(ty(t)));
+		if (t.peer && ![t.peer, r.account].map(ry).includes(t.domain)) throw new i("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: a, members: o } = await n.attempt("GET", `/spaces/${t.id}`), s = await r.kms.resource(iy(t)), c = t.domain === ry(r.account);
+		!t.peer && c && s.authorizations.length > o && (await this.repairMembers(), s = await r.kms.resource(iy(t)));
 		let { authorizations: l, currentKeyUri: u = "" } = s;
-		if (t.peer && l.some((e) => ![t.peer, r.account].includes(hx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
+		if (t.peer && l.some((e) => ![t.peer, r.account].includes(vx(e, t)))) throw new i("foreign_member", "a third account has access to this direct space");
 		return await this.markDirect(), this.current = {
 			uri: u,
 			epoch: a,
 			fetchedAt: e
 		}, this.current;
 	}
-}, _x = class {
+}, bx = class {
 	changes;
 	services;
 	space;
@@ -13049,9 +13126,10 @@ var gx = class {
 	path;
 	positions = /* @__PURE__ */ new Map();
 	listed = null;
+	absent = [];
 	requests = 0;
 	constructor(e, t, n) {
-		this.services = e, this.space = t, this.writer = n, this.changes = new px(e.backend.kms, ty(t)), this.path = `/spaces/${t.id}/members`;
+		this.services = e, this.space = t, this.writer = n, this.changes = new gx(e.backend.kms, iy(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.listed?.map((e) => ({
@@ -13059,24 +13137,30 @@ var gx = class {
 			read: this.positions.get(e.account) ?? 0
 		})) ?? null;
 	}
+	get suspended() {
+		return this.absent;
+	}
 	get hasExternal() {
-		let e = ey(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => ey(t) !== e) ?? !1;
+		let e = ry(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => ry(t) !== e) ?? !1;
 	}
 	async list() {
-		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.completeDepartures(t.departed ?? []), r = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
+		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		await this.changes.refresh();
-		let i = r.map((e) => ({
-			account: hx(e, this.space),
+		let a = this.space.peer ? [] : await this.changes.listSuspended(), o = i.map((e) => ({
+			account: vx(e, this.space),
 			role: e.role
 		}));
 		for (let { account: e, read: n = 0 } of t.members) this.noteRead(e, n);
-		let a = i.map(({ account: e, role: t }) => ({
+		let s = o.map(({ account: e, role: t }) => ({
 			account: e,
 			moderator: t === "moderator",
 			addedBy: this.changes.findAdder(e)
 		}));
-		return e !== this.requests && this.listed || (this.listed = a), this.services.changed(), !this.isGuest && !this.space.peer && await this.repair(t, i, n), a.map((e) => ({
+		return e !== this.requests && this.listed || (this.listed = s, this.absent = a.filter((e) => !s.some((t) => t.account === e))), this.services.changed(), !this.isGuest && !this.space.peer && await this.repair({
+			...t,
+			departed: n
+		}, o, r), s.map((e) => ({
 			...e,
 			read: this.positions.get(e.account) ?? 0
 		}));
@@ -13090,7 +13174,7 @@ var gx = class {
 	async remove(e) {
 		this.checkGroup();
 		let t = e === this.services.backend.account, n = (e) => (n) => {
-			if (!t || !uy(n, e)) throw n;
+			if (!t || !py(n, e)) throw n;
 		};
 		t || this.checkHost(), this.isGuest || (t && await this.appointSuccessor().catch(n("forbidden")), await this.deauthorize(e).catch(n("forbidden"))), await this.change({ remove: [e] }).catch(n("not_found"));
 	}
@@ -13098,52 +13182,56 @@ var gx = class {
 		this.positions.set(e, Math.max(t, this.positions.get(e) ?? 0));
 	}
 	get isGuest() {
-		return this.space.domain !== ey(this.services.backend.account);
+		return this.space.domain !== ry(this.services.backend.account);
 	}
 	checkHost() {
 		if (this.isGuest) throw new i("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
+	async confirmDepartures(e) {
+		let t = (e) => ry(e) === this.space.domain;
+		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
+	}
 	async completeDepartures(e) {
 		let t = [];
-		for (let n of this.isGuest ? [] : e) ey(n) !== this.space.domain && await this.deauthorize(n).then(() => t.push(n), () => void 0);
+		for (let n of this.isGuest ? [] : e) await this.deauthorize(n).then(() => t.push(n), () => void 0);
 		return t;
 	}
 	checkGroup() {
 		if (this.space.peer) throw new i("bad_request", "the members of a direct space cannot change");
 	}
 	async fetchAuthorizations() {
-		return (await Q(() => this.services.backend.kms.resource(ty(this.space)))).authorizations;
+		return (await Q(() => this.services.backend.kms.resource(iy(this.space)))).authorizations;
 	}
 	async prepareChange() {
-		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(ty(this.space));
-		return t && await Ry(this.services.backend, e, "group"), n;
+		let { uri: e, fixed: t, authorizations: n } = await this.services.backend.kms.resource(iy(this.space));
+		return t && await Vy(this.services.backend, e, "group"), n;
 	}
 	async repair({ epoch: e, members: t, departed: n = [] }, r, i) {
-		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e));
-		s.length + c.length !== 0 && await this.services.transport.attempt("PATCH", this.path, s.length > 0 ? {
+		let a = new Map(t.map((e) => [e.account, e.role])), o = new Set(r.map((e) => e.account)), s = [...a.keys()].filter((e) => !o.has(e)).concat(i), c = r.filter(({ account: e, role: t }) => a.has(e) ? t === "moderator" && a.get(e) !== t : !n.includes(e)), l = (e) => this.services.transport.attempt("PATCH", this.path, e).catch(() => void 0);
+		s.length > 0 && await l({
 			epoch: e,
 			remove: s
-		} : {
+		}), c.length > 0 && await l({
 			epoch: e,
 			add: c
-		}).catch(() => void 0);
+		});
 	}
 	async authorize(e, t) {
 		this.checkGroup(), this.checkHost();
-		let n = new Set((await Q(() => this.prepareChange())).map((e) => hx(e, this.space)));
-		await Q(() => this.services.backend.kms.authorize(ty(this.space), t, e));
+		let n = new Set((await Q(() => this.prepareChange())).map((e) => vx(e, this.space)));
+		await Q(() => this.services.backend.kms.authorize(iy(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!dy(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
+			if (!my(e)) for (let e of t) n.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
 	async deauthorize(e) {
-		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => hx(t, this.space) === e)?.uri;
+		let { kms: t } = this.services.backend, n = async () => (await this.prepareChange()).find((t) => vx(t, this.space) === e)?.uri;
 		await Q(async () => {
 			let r = await n() ?? await this.changes.findSuspended(e) ?? await n();
 			r && await t.deauthorize(r);
@@ -13153,10 +13241,10 @@ var gx = class {
 		return this.writer.forgetKey(), this.services.transport.call("PATCH", this.path, e);
 	}
 	async appointSuccessor() {
-		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !ov(e.account) && ey(e.account) === this.space.domain);
+		let e = await this.list(), { account: t } = this.services.backend, n = e.filter((e) => e.account !== t && !ov(e.account) && ry(e.account) === this.space.domain);
 		n[0] && e.some((e) => e.moderator && e.account === t) && !n.some((e) => e.moderator) && await this.promote(n[0].account);
 	}
-}, vx = class {
+}, xx = class {
 	fetchPage;
 	changed;
 	bySequence = /* @__PURE__ */ new Map();
@@ -13204,7 +13292,7 @@ var gx = class {
 		for (let t of e) this.merge(t);
 		this.floor = t ? e[0]?.sequence ?? 0 : 0, this.sorted = null, this.changed();
 	}
-}, yx = class {
+}, Sx = class {
 	id;
 	resource;
 	members;
@@ -13221,10 +13309,10 @@ var gx = class {
 		text: ""
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = ty(t), this.path = `/spaces/${t.id}`, this.writer = new gx(e, t, () => this.members.list()), this.members = new _x(e, t, this.writer), this.files = new cx(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = iy(t), this.path = `/spaces/${t.id}`, this.writer = new yx(e, t, () => this.members.list()), this.members = new bx(e, t, this.writer), this.files = new dx(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === ey(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u, updated: d } } = this, f = this.domain === ry(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: f,
 			unreachable: this.state.unreachable === !0,
@@ -13247,7 +13335,7 @@ var gx = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new vx((t) => this.history({
+		let t = this.timelines.get(e) ?? new xx((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
@@ -13268,7 +13356,7 @@ var gx = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		_b(n);
+		bb(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -13290,7 +13378,7 @@ var gx = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(vb(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(xb(e), { emoji: t }, n)));
 	}
 	setTitle(e) {
 		return Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
@@ -13321,7 +13409,7 @@ var gx = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: Gy(n.files)
+			files: Jy(n.files)
 		}))());
 	}
 	async update(e) {
@@ -13361,7 +13449,7 @@ var gx = class {
 	}
 	async decryptMessages(e) {
 		let { keyring: t } = this.services.backend;
-		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => yb(t, this.resource, e)))));
+		return this.members.changes.attributeNotices(await Promise.all(e.map((e) => Q(() => Sb(t, this.resource, e)))));
 	}
 	async absorb(e) {
 		let { account: t } = this.services.backend, n = await this.decryptMessages(e);
@@ -13392,10 +13480,10 @@ var gx = class {
 	async absorbOne(e) {
 		return (await this.absorb([e]))[0];
 	}
-}, bx = (e) => e.map((e) => ({
+}, Cx = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), xx = class e {
+})), wx = class e {
 	account;
 	directory;
 	outbox;
@@ -13419,20 +13507,20 @@ var gx = class {
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new py(e),
+			transport: new gy(e),
 			changed: t
-		}, this.channel = new Lb(this.services), this.push = new Sb(this.services.transport), this.directory = new vy(this.services), this.outbox = new xb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Vb(e.origin, this.services.transport, {
+		}, this.channel = new Bb(this.services), this.push = new Tb(this.services.transport), this.directory = new xy(this.services), this.outbox = new wb(e.outbox, async (e) => (await this.fetchSpace(e.space)).submit(e), t), this.socket = new Wb(e.origin, this.services.transport, {
 			connected: () => this.resync(),
 			disconnected: () => {
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new ay(this.socket, t);
+		}), this.activity = new cy(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
 		return await n.listSpaces().catch((e) => {
-			throw uy(e, "not_found") ? new i("no_messaging") : e;
+			throw py(e, "not_found") ? new i("no_messaging") : e;
 		}), n.started = !0, await n.outbox.flush(), n.socket.connect(), n;
 	}
 	get spaces() {
@@ -13456,7 +13544,7 @@ var gx = class {
 			moderated: n,
 			count: 1
 		}));
-		n && t.length === 1 && await Q(() => Ry(this.services.backend, a, "group"));
+		n && t.length === 1 && await Q(() => Vy(this.services.backend, a, "group"));
 		let s = await Q(() => i.seal({
 			purpose: "title",
 			resource: a,
@@ -13468,7 +13556,7 @@ var gx = class {
 			kind: "group",
 			moderated: n,
 			title: s,
-			members: bx(t)
+			members: Cx(t)
 		});
 	}
 	async openDirect(e) {
@@ -13479,14 +13567,14 @@ var gx = class {
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => Ry(this.services.backend, n, "direct")), this.register({
+		return await Q(() => Vy(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: bx([e])
+			members: Cx([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		_b(n);
+		bb(n);
 		let r = Bo();
 		return await this.outbox.add({
 			id: r,
@@ -13497,10 +13585,10 @@ var gx = class {
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return Nb(this.channel, this.spaces, e);
+		return Ib(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new Iy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new zy(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -13541,8 +13629,8 @@ var gx = class {
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!$v(e.id)) throw new i("sealed", "malformed space ID");
-		let n = new yx(this.services, e), r = new Ly(n, this.started ? {
+		if (!ny(e.id)) throw new i("sealed", "malformed space ID");
+		let n = new Sx(this.services, e), r = new By(n, this.started ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -13579,11 +13667,11 @@ var gx = class {
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), fy(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), hy(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
-			uy(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
+			py(t, "not_found") ? this.drop(e) : a(t).code !== "forbidden" && this.resyncLater();
 		});
 	}
 	handleEvent(e) {
@@ -13600,7 +13688,7 @@ var gx = class {
 			}
 		}
 	}
-}, Sx = 4096, Cx = class {
+}, Tx = 4096, Ex = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -13611,7 +13699,7 @@ var gx = class {
 		if (!n) throw new i("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await db(n, e, t)
+			data: await mb(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -13619,7 +13707,7 @@ var gx = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && pb(r, n, t.data);
+		return r && gb(r, n, t.data);
 	}
 	async findKey({ key: e, resource: t }) {
 		let n = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(e)?.[1];
@@ -13627,9 +13715,9 @@ var gx = class {
 		let r = await this.connect(), i = this.caches.get(r) ?? /* @__PURE__ */ new Map();
 		this.caches.set(r, i);
 		let o = i.get(e);
-		o || (i.size >= Sx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
+		o || (i.size >= Tx && i.clear(), o = r.derivationKey(e).then(async ({ resourceUri: e, key: t }) => ({
 			resource: e,
-			key: await cb(t)
+			key: await db(t)
 		})), i.set(e, o));
 		try {
 			let e = await o;
@@ -13639,7 +13727,7 @@ var gx = class {
 			throw t;
 		}
 	}
-}, wx = class {
+}, Dx = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -13697,47 +13785,70 @@ var gx = class {
 			}), n;
 		});
 	}
-};
-// sdk/src/messaging.ts
-async function Tx({ server: e, credentials: t, secondFactorCode: n, identityFingerprint: r }) {
-	let { origin: i } = new URL(e), a = `sotto ${i}`, o = (e) => (t) => navigator.locks.request(`${a} ${e}`, t), s = (e, t) => fetch(i + String(e), t), c = await Gt(a);
-	r && await Ex(c, s, r);
-	let l = new BroadcastChannel(a), u = {
+}, Ox = 3e3, kx = /* @__PURE__ */ new Map();
+async function Ax(e, t) {
+	let n = `sotto ${e}`, r = (e) => (t) => navigator.locks.request(`${n} ${e}`, t), i = (t, n) => fetch(e + String(t), n), a = await Gt(n);
+	t && await Px(a, i, t);
+	let o = new BroadcastChannel(n), s = {
 		state: Bv,
 		device: "",
 		client: null
-	}, d = new Wv({
-		origin: i,
-		vault: c,
-		deviceName: Yv(navigator.userAgent),
-		fetch: s,
-		alone: o("account"),
-		tell: () => l.postMessage(""),
-		eraseSiteData: async () => ix(),
+	}, c = new Wv({
+		origin: e,
+		vault: a,
+		deviceName: Qv(navigator.userAgent),
+		fetch: i,
+		alone: r("account"),
+		tell: () => o.postMessage(""),
+		eraseSiteData: async () => sx(),
 		changed(e) {
-			u.state = e, e.device !== u.device && u.client?.close();
+			s.state = e, e.device !== s.device && s.client?.close();
 		}
 	});
-	if (await d.start(), l.onmessage = () => void d.reload(), await d.check(), !u.state.user) {
-		let { email: e, password: r } = await t();
-		await (n ? new Xv(d.pendingSignIn).signInWithCode(e, r, n) : d.signIn(e, r));
-	}
-	u.device = u.state.device;
-	let f = await Dx(i, d, c, o("outbox"));
-	return u.client = f, addEventListener("online", () => f.reconnect()), Ov(() => void d.active()), f;
+	return await c.start(), o.onmessage = () => void c.reload(), {
+		agent: c,
+		vault: a,
+		lock: r,
+		session: s
+	};
 }
-async function Ex(e, t, n) {
+async function jx({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i }) {
+	let { origin: a } = new URL(e), { agent: o, vault: s, lock: c, session: l } = await Ax(a, i);
+	if (await o.check(), !l.state.user) {
+		let { email: e, password: r } = await t();
+		await (n ? new $v(o.pendingSignIn).signInWithCode(e, r, n) : o.signIn(e, r));
+	}
+	await Mx(o, r), l.device = l.state.device;
+	let u = await Fx(a, o, s, c("outbox"));
+	return l.client = u, addEventListener("online", () => u.reconnect()), Ov(() => void o.active()), u;
+}
+async function Mx(e, t) {
+	let n = new Yv(e.confirmationHost);
+	if (!t) return void await n.readOwn().catch(() => null);
+	let r = await n.readOwn();
+	if (r) {
+		t(r.code);
+		do
+			await new Promise((e) => setTimeout(e, Ox));
+		while (await n.readOwn().catch(() => r));
+	}
+}
+async function Nx({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = kx.get(n) ?? new Yv((await Ax(n)).agent.confirmationHost);
+	kx.set(n, r), await r.confirm(t);
+}
+async function Px(e, t, n) {
 	let r = await e.get("trust") ?? await hv(t);
 	if (!r) throw new i("no_accounts");
 	await e.put("trust", await mv(r, n));
 }
-async function Dx(e, t, n, r) {
-	return xx.start({
+async function Fx(e, t, n, r) {
+	return wx.start({
 		origin: e,
 		agent: t,
 		account: await t.accountName(),
-		keyring: new Cx(() => t.keys()),
-		outbox: new wx(n, r),
+		keyring: new Ex(() => t.keys()),
+		outbox: new Dx(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			createResource: async (e) => (await t.keys()).createResource(e),
@@ -13749,37 +13860,37 @@ async function Dx(e, t, n, r) {
 	});
 }
 // sdk/src/bot.ts
-function Ox() {
+function Ix() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function kx({ server: e, id: t, key: n, identityFingerprint: r }) {
-	return Ax(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
+async function Lx({ server: e, id: t, key: n, identityFingerprint: r }) {
+	return Rx(e, r, async (e) => e.signInWithKey(t, await Vo(n)));
 }
-async function Ax(e, t, n) {
+async function Rx(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Yt();
-	t && await Ex(a, i, t);
+	t && await Px(a, i, t);
 	let o = null, s = new Wv({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: Ox(),
+		alone: Ix(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
-	return await s.start(), await n(s), o = await Dx(r, s, a, Ox()), o;
+	return await s.start(), await n(s), o = await Fx(r, s, a, Ix()), o;
 }
 // sdk/src/signed.ts
-function jx({ server: e, assertion: t, identityFingerprint: n }) {
-	return Ax(e, n, async (e) => {
+function zx({ server: e, assertion: t, identityFingerprint: n }) {
+	return Rx(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) addEventListener(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { i as Failure, Cv as Meeting, r as SottoRoom, kx as connectBot, Tx as connectMessaging, jx as connectSignedUser, ov as isBot, Sv as join, kb as locateMatches, Ev as resetLinks };
+export { i as Failure, Cv as Meeting, r as SottoRoom, Nx as confirmSignIn, Lx as connectBot, jx as connectMessaging, zx as connectSignedUser, ov as isBot, Sv as join, Mb as locateMatches, Ev as resetLinks };
