@@ -236,7 +236,7 @@ test('the stage is laid out as one likes, and remembers it', { timeout: 60_000 }
 // Row X2: by number above the stage, by organisation in the roster; guests see neither.
 test('who is from outside the organisation is marked', { timeout: 60_000 }, async () => {
   const page = await open(stage, 'outside')
-  const mark = page.locator('.outside')
+  const mark = page.locator('span.outside')
   assert.equal(await mark.innerText(), 'External: 3')
   assert.match(await page.innerText('.people li[data-participant=p1]'), /partner\.example/)
   assert.match(await page.innerText('.people li[data-participant=p2]'), /Guest/)
