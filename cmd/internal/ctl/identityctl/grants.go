@@ -71,6 +71,11 @@ func (v grantsList) Run(c *Client) error {
 		fmt.Fprintln(c.Stderr, "the identity service's grants are not listed:", identityErr)
 	}
 	all := append(append([]grant.Grant{}, ofAppliance...), ofIdentity...)
+	if account != "" && len(all) == 0 { // grants can outlast the identity service's record of their issuer
+		if _, err := c.FindOrganization(account); errors.Is(err, errUnknownID) {
+			return err
+		}
+	}
 	slices.SortStableFunc(all, func(a, b grant.Grant) int { return b.CreatedAt.Compare(a.CreatedAt) })
 	if c.JSON {
 		return json.NewEncoder(c.Stdout).Encode(grant.GrantPage{Grants: all})

@@ -42,7 +42,7 @@ type (
 	}
 	messagingExpire struct{}
 	messagingErase  struct {
-		User string `arg:"" help:"Email address, or USER@DOMAIN with the account ID."`
+		User string `arg:"" help:"Email address, account ID, or ID@DOMAIN."`
 		Yes  bool   `help:"Confirm the erasure."`
 	}
 )
@@ -173,11 +173,15 @@ func (v messagingErase) Run(c *client) error {
 	})
 }
 
-// resolveMessagingAccount returns USER@DOMAIN for an email address. An account passes unchanged, so
-// that it can be named after its deletion, or without access to the identity service.
+// resolveMessagingAccount returns USER@DOMAIN for an email address or an ID. An account passes
+// unchanged, so that it can be named without access to the identity service.
 func resolveMessagingAccount(c *client, user string) (string, error) {
 	if regexp.MustCompile(accountSyntax).MatchString(user) {
 		return user, nil
+	}
+	if !strings.Contains(user, "@") {
+		domain, err := c.FindOrganization(user)
+		return wire.AccountName(user, domain), err
 	}
 	id, domain, err := c.FindAccount(user)
 	if err == nil && id == "" {

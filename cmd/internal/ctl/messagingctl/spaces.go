@@ -30,7 +30,7 @@ type spaceCommands struct {
 
 type (
 	spacesList struct {
-		Member []string `help:"Select the spaces of this email address or account. Repeatable." placeholder:"USER"`
+		Member []string `help:"Select the spaces of this email address or account ID. Repeatable." placeholder:"USER"`
 		After  string   `help:"Continue after this space." placeholder:"ID"`
 		Limit  int      `default:"200" help:"Number of spaces, up to 200."`
 	}
@@ -48,7 +48,7 @@ type (
 	spacesRepair    struct{ groupArg }
 	spacesAppoint   struct {
 		groupArg
-		User string `arg:"" help:"Email address, or USER@DOMAIN with the account ID."`
+		User string `arg:"" help:"Email address, account ID, or ID@DOMAIN."`
 	}
 )
 
