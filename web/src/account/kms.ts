@@ -200,7 +200,8 @@ function accepted(answer: Answer): Answer {
   const status = Number(answer['status']);
   if (status < 400) return answer;
   const reason = String(answer['reason'] ?? '');
-  throw new Failure(/^(daily_limit|unknown_account|account_gone): /.exec(reason)?.[1] ?? codes[status] ?? 'internal', reason);
+  const [prefix = '', code] = /^(daily_limit|unknown_account|account_gone): /.exec(reason) ?? [];
+  throw new Failure(code ?? codes[status] ?? 'internal', reason.slice(prefix.length));
 }
 
 const resource = (answer: Answer): Resource => ({ ...nothing, ...(answer['resource'] as Partial<Resource> & { uri: string }) });
