@@ -103,13 +103,13 @@ func (l *changeLog) attributeNotice(m *Message) {
 }
 
 // findActor returns the author of the change that a notice reports: the last one before it or, if
-// that is of the other kind, the next one within the clock skew.
+// that is of the other kind or a suspension, the next one within the clock skew.
 func findActor(changes []kmswire.MemberChange, removed bool, noticed time.Time) string {
 	next := slices.IndexFunc(changes, func(c kmswire.MemberChange) bool { return c.Time.After(noticed) })
 	if next < 0 {
 		next = len(changes)
 	}
-	for _, c := range changes[max(next-1, 0):min(next+1, len(changes))] {
+	for _, c := range slices.Backward(changes[max(next-1, 0):min(next+1, len(changes))]) {
 		if c.Removed == removed && c.Time.Sub(noticed) <= maxClockSkew {
 			return cmp.Or(c.Actor, c.AuthID)
 		}

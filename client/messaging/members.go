@@ -217,7 +217,8 @@ func (m Members) Remove(ctx context.Context, account string) error {
 	return err
 }
 
-// appointSuccessor keeps the KMS and the appliance from choosing different moderators.
+// appointSuccessor keeps the KMS and the appliance from choosing different moderators. The KMS
+// refuses it to an acting moderator, whose successor both servers elect.
 func (m Members) appointSuccessor(ctx context.Context) error {
 	members, err := m.List(ctx)
 	if err != nil {

@@ -28,10 +28,11 @@ func (e *Election) AddMember(account string, moderator, acting bool) {
 	}
 }
 
-// KeepIncumbent updates Incumbency after a member change. An acting moderator who adds or promotes a
-// member must keep the role, if only to undo the change when the appliance refuses it.
+// KeepIncumbent updates Incumbency after a member change. An acting moderator who adds a member must
+// keep the role, if only to undo the change when the appliance refuses it. The appointment of a
+// suitable permanent moderator ends the role.
 func (e *Election) KeepIncumbent() {
-	if len(e.Acting) > 0 && !slices.Contains(e.Acting, e.findDefault()) {
+	if len(e.Acting) > 0 && !slices.Contains(e.Acting, e.findDefault()) && findActingModerator(e.Space.Domain, e.Members) != "" {
 		e.Incumbency = slices.Max(e.Acting)
 		for _, m := range e.Members {
 			if m.Moderator {

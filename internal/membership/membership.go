@@ -17,6 +17,9 @@ var (
 	ErrModerated = errors.New("only a moderator can change the members of this space")
 	ErrActing    = errors.New("an acting moderator cannot remove a disabled or deleted moderator")
 	ErrPromotion = errors.New("only a moderator can appoint a moderator")
+
+	// ErrActingPromotion keeps a temporary role from creating a permanent one.
+	ErrActingPromotion = errors.New("an acting moderator cannot appoint a moderator; ask an administrator")
 )
 
 // IsBot reports whether an account is a bot. The identity service gives only bots an ID with this

@@ -9,6 +9,7 @@ import (
 var (
 	getElection = Domain.Query(`SELECT r.creator, r.moderated, r.incumbency,
 		EXISTS (SELECT 1 FROM kr_leaver l WHERE l.resource = r.id AND l.role = 'moderator') FROM kr_resource r WHERE r.id = ?`)
+	checkActing   = Domain.Query(`SELECT EXISTS (SELECT 1 FROM kr_member WHERE resource = ? AND acting)`)
 	setIncumbency = Domain.Query(`UPDATE kr_resource SET incumbency = ? WHERE id = ?`)
 )
 

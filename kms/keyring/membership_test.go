@@ -83,11 +83,12 @@ func TestTransferLeavesOneModerator(t *testing.T) {
 		details := must.Get(cipher.NewGCMWithRandomNonce(must.Get(aes.NewCipher(key.Material.Expose()))(t)))(t).Seal(nil, nil, nil, associated)
 		roster := keyring.Roster{Keyring: r.Keyring, Actor: "identity-service"}
 		must.Succeed(t, roster.SuspendAccount(ctx, "alice@"+host))
-		must.Get(r.Authorize(ctx, user("bob"), recording.URI, []string{"carol"}, wire.Moderator))(t)
+		must.Get(r.Authorize(ctx, user("bob"), recording.URI, []string{"carol"}, wire.Participant))(t)
 		owner := must.Get(r.Memberships.ListChanges(ctx, user("bob"), recording.URI, 2))(t)[0].Suspended
 		if _, _, err := r.Deauthorize(ctx, user("bob"), owner); status(t, err) != wire.StatusForbidden {
 			t.Errorf("the acting moderator removes the owner: %v", err)
 		}
+		must.Succeed(t, roster.AppointModerator(ctx, recording.URI, "carol@"+host))
 		_, _, err := r.Deauthorize(ctx, user("carol"), owner)
 		must.Succeed(t, err)
 

@@ -28,19 +28,28 @@ func findAuthorization(tx *store.Tx, id string) (m member, suspended bool, err e
 	return m, true, err
 }
 
+// refuseActing returns a refusal if the caller is an acting moderator.
+func (r resourceRow) refuseActing(tx *store.Tx, reason error, e audit.Entry) error {
+	var acting bool
+	if err := tx.One(getActing, []any{r.caller}, &acting); err != nil || !acting {
+		return err
+	}
+	return refuse(e, wire.Refuse(wire.StatusForbidden, reason.Error()), "only an acting moderator")
+}
+
 // removeSuspended makes a suspension final. The suspension has already rotated the key.
 func (o Roster) removeSuspended(tx *store.Tx, r resourceRow, m member, e audit.Entry) error {
 	query := dropLeaver
 	if r.moderated && m.Role == wire.Moderator {
-		var acting bool
-		if err := tx.One(getActing, []any{r.caller}, &acting); err != nil {
+		if err := r.refuseActing(tx, membership.ErrActing, e); err != nil {
 			return err
-		} else if acting {
-			return refuse(e, wire.Refuse(wire.StatusForbidden, membership.ErrActing.Error()), "only an acting moderator")
 		}
 		query = retireModerator
 	}
 	if _, err := tx.Exec(query, m.Subject, r.id); err != nil {
+		return err
+	}
+	if err := recordChange(tx, r.id, m.Subject, o.Actor, true, store.Micros(o.Keyring.now())); err != nil {
 		return err
 	}
 	_, err := o.Keyring.log.Append(tx, e)

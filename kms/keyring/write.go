@@ -419,6 +419,11 @@ func (k *Keyring) Authorize(ctx context.Context, who wire.Caller, resource wire.
 		if err := r.checkChange(who, change, e); err != nil {
 			return out, err
 		}
+		if change == membership.Promote {
+			if err := r.refuseActing(tx, membership.ErrActingPromotion, e); err != nil {
+				return out, err
+			}
+		}
 		if out.Members, err = k.letIn(tx, who, r, ids, role); err != nil {
 			return out, err
 		}
@@ -485,7 +490,7 @@ func (k *Keyring) Deauthorize(ctx context.Context, who wire.Caller, uri wire.URI
 			return out, err
 		}
 		if suspended {
-			err = Roster{Keyring: k}.removeSuspended(tx, r, m, e)
+			err = Roster{Keyring: k, Actor: nameActor(who, e)}.removeSuspended(tx, r, m, e)
 		} else if _, err = tx.Exec(dropLeaver, m.Subject, r.id); err == nil {
 			err = k.putOut(tx, who, &r, m, e)
 		}
@@ -505,8 +510,13 @@ func readMember(tx *store.Tx, id string) (m member, err error) {
 	return m, err
 }
 
-// putOut removes a member, appoints a successor if one is needed, and rotates the key.
+// putOut removes a member, appoints a successor if one is needed, and rotates the key. A resource with
+// an acting moderator gets no permanent successor: the caller holds an election.
 func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member, e audit.Entry) error {
+	var hasActing bool
+	if err := tx.One(checkActing, []any{r.id}, &hasActing); err != nil {
+		return err
+	}
 	if _, err := tx.Exec(dropMember, m.ID); err != nil {
 		return err
 	}
@@ -525,7 +535,7 @@ func (k *Keyring) putOut(tx *store.Tx, who wire.Caller, r *resourceRow, m member
 	}
 	if recording, err := isRecording(tx, r.id); err != nil {
 		return err
-	} else if r.moderated && !recording {
+	} else if r.moderated && !recording && !hasActing {
 		members, err := store.All(tx, bySeniority, []any{r.id}, func(row store.Row) (m membership.Member, err error) {
 			err = row.Scan(&m.Account, &m.Moderator)
 			return m, err

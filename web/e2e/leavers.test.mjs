@@ -70,11 +70,12 @@ test('an administrator archives and repairs a space, and removes a held member (
   await bob.see('.msg-notice', 'left')
 
   await bob.click('details')
-  const leaver = await bob.see('.msg-members li', 'Inactive')
+  const leaver = await bob.see('.msg-members li', 'Cannot rejoin')
   await bob.audit()
   await screenshot('messaging-inactive-member')
   await bob.click('member-menu', leaver)
   await bob.click('remove', leaver)
   await bob.click('confirm')
   await leaver.waitFor({ state: 'detached' })
+  await bob.see('.msg-notice', `${name} removed Deleted account`)
 })

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { Failure } from './api';
 import { errorText, pickLanguage, setLanguage, t, tables } from './i18n';
 import type { Key } from './i18n';
+import { m as messagingText, messagingTables } from './text/messaging';
 
 const holes = (text: string) => [...text.matchAll(/\{\w+\}/g)].map((m) => m[0]).sort();
 
@@ -73,4 +74,17 @@ test('no other module holds text', () => {
     }
   }
   expect(found).toEqual([]);
+});
+
+test('an account without a name takes no honorific', () => {
+  setLanguage('ja');
+  const deleted = messagingText('deletedAccount');
+  expect(messagingText('left', { names: deleted })).toBe('削除されたアカウントが退出しました');
+  expect(messagingText('joined', { sender: 'Aki', names: deleted })).toBe('Aki さんが 削除されたアカウントを追加しました');
+  for (const name of [deleted, messagingText('externalAccount', { domain: 'example.org' })]) {
+    for (const key of Object.keys(messagingTables.ja) as (keyof typeof messagingTables.ja)[]) {
+      expect(messagingText(key, { name, names: name, sender: name })).not.toContain('さん');
+    }
+  }
+  setLanguage('en');
 });

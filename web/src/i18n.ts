@@ -6,7 +6,7 @@ import type { When } from './route';
 import type { Plan } from './state';
 import { en } from './text/en';
 import type { Key } from './text/en';
-import { ja } from './text/ja';
+import { dropHonorifics, ja } from './text/ja';
 
 export type { Key };
 
@@ -47,9 +47,9 @@ export function extendText<K extends string>(more: Record<Language, Record<K, st
   return (key, values) => key in more.en ? fillPlaceholders(more[current][key as K], values) : t(key as Key, values);
 }
 
-function fillPlaceholders(text: string, values?: Record<string, string | number>): Text {
+export function fillPlaceholders(text: string, values?: Record<string, string | number>): Text {
   if (!values) return text as Text;
-  return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole)) as Text;
+  return dropHonorifics(text, values).replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole)) as Text;
 }
 
 /** Text that comes from people or devices, not from us: a name, a message, a label. */

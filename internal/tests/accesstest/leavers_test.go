@@ -285,11 +285,35 @@ func TestRemovedLeaverDoesNotReturn(t *testing.T) {
 	for range 2 {
 		must.Succeed(t, l.openSpace(l.Admin, removed).Members().Remove(must.Context(t), lee.Account()))
 	}
+	notices, _, err := l.openSpace(l.Admin, removed).History(must.Context(t), messaging.Page{})
+	if err != nil || len(notices) != 2 || notices[0].Sender != lee.Account() || notices[1].ChangedBy[lee.Account()] != l.Admin.Account() {
+		t.Errorf("got %+v, %v; want the notices of the departure and of the removal", notices, err)
+	}
 	l.runCtl("users", "enable", l.Email("Lee"))
 	lee = must.Get(l.SignIn(must.Context(t), "Lee"))(t)
 	l.awaitMembers(kept, 1, l.Admin, lee)
 	_, kms := l.fetchResource(lee, removed)
 	if appliance := l.callAppliance(lee, http.MethodGet, "/spaces/"+removed+"/messages", nil, nil); kms == nil || appliance == nil {
 		t.Errorf("the KMS answers %v, and the appliance %v", kms, appliance)
+	}
+}
+
+func TestCtlResolvesAccountIDs(t *testing.T) {
+	suite.Require(t, suite.Access)
+	t.Parallel()
+	l := startLeaverLab(t)
+	lee := l.addUser("Lee")
+	group := l.createGroup(l.Admin, lee)
+	id, _, _ := strings.Cut(lee.Account(), "@")
+	for _, change := range []string{"enable", "remove", "forget"} {
+		l.runCtl("users", change, id)
+		l.expectText(l.runCtl("messaging", "spaces", "list", "--member", id), group)
+		l.expectText(l.runCtl("grants", "list", "--user", id), "ISSUER")
+	}
+	for _, command := range []string{"messaging spaces list --member ", "grants list --user "} {
+		for _, unknown := range []string{"u_aaaaaaaaaaaaaaaa", "Lee"} {
+			_, err := l.Ctl(must.Context(t), strings.Fields(command+unknown)...)
+			l.expectText(err, "no account has the ID "+unknown)
+		}
 	}
 }

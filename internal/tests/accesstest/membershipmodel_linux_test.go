@@ -59,18 +59,22 @@ func (s *modelSpace) allowsChange(actor, target *spaceUser, role string) bool {
 	if other := s.findMember(target); s.moderated && m.acting && other != nil && other.suspended && other.moderator {
 		return false
 	}
+	if m.acting && role == wire.Moderator {
+		return false
+	}
 	return role == roleRemoved && actor == target ||
 		(m.isPerson() || actor == s.creator) && (m.isModerator() || !s.moderated && role != wire.Moderator)
 }
 
 func (s *modelSpace) applyChange(target *spaceUser, role string) {
+	hadActing := slices.ContainsFunc(s.members, (*modelMember).isActing)
 	switch m := s.findMember(target); {
 	case role == roleRemoved && m.suspended:
 		s.members = slices.DeleteFunc(s.members, func(other *modelMember) bool { return other == m })
 	case role == roleRemoved:
 		s.members, s.mustRotate = slices.DeleteFunc(s.members, func(other *modelMember) bool { return other == m }), true
 		candidates := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })
-		if s.moderated && len(candidates) > 0 && !slices.ContainsFunc(candidates, (*modelMember).isModerator) {
+		if s.moderated && !hadActing && len(candidates) > 0 && !slices.ContainsFunc(candidates, (*modelMember).isModerator) {
 			candidates[0].moderator = true
 		}
 	case m == nil:
@@ -80,7 +84,8 @@ func (s *modelSpace) applyChange(target *spaceUser, role string) {
 	default:
 		return
 	}
-	if i := slices.IndexFunc(s.members, func(m *modelMember) bool { return m.acting }); i >= 0 && s.members[i] != s.findFirstInLine() {
+	replaced := slices.ContainsFunc(s.listPresent((*modelMember).isPerson), (*modelMember).isPermanent)
+	if i := slices.IndexFunc(s.members, (*modelMember).isActing); i >= 0 && !replaced && s.members[i] != s.findFirstInLine() {
 		s.incumbent, s.beside = s.members[i].user, nil
 		for _, m := range s.listPresent(nil) {
 			if m.moderator {
@@ -107,6 +112,7 @@ func (s *modelSpace) setSuspended(user *spaceUser, suspended bool) {
 }
 
 func (m *modelMember) isPermanent() bool { return m.moderator }
+func (m *modelMember) isActing() bool    { return m.acting }
 
 func (s *modelSpace) findFirstInLine() *modelMember {
 	managers := s.listPresent(func(m *modelMember) bool { return m.isPerson() || m.user == s.creator })

@@ -16,7 +16,7 @@ export function isBot(account: string): boolean {
   return account.startsWith('b_');
 }
 
-export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string }
+export interface DirectoryEntry { readonly id: string; readonly name: string; readonly email: string; readonly domain?: string; readonly organization?: string; readonly removed?: boolean }
 
 /** What an administrator can turn off for an account. */
 export type Feature = 'meetings' | 'recording' | 'telephone' | 'messaging' | 'files' | 'bots';

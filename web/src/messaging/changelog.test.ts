@@ -54,3 +54,10 @@ test('a repair that the KMS has no record of names the account itself', async ()
   const log = new ChangeLog({ listChanges: () => Promise.resolve([]) }, '');
   expect(await log.attributeNotices([{ ...notice(1, 'left', 'b@x'), sender: 'unknown@x' }])).toMatchObject([{ sender: 'b@x' }]);
 });
+
+test('the removal of a leaver names its author, even if the clock of the KMS is ahead', async () => {
+  const changes = [{ authId: 'x', removed: true, date: toDate(1).toJSON() }, change(20, 'x', 'alice', true)];
+  const log = new ChangeLog({ listChanges: (_, after) => Promise.resolve(changes.slice(after)) }, '');
+  const notices = await log.attributeNotices([{ ...notice(2, 'left', 'x'), sender: 'x' }, notice(19, 'left', 'x'), notice(21, 'left', 'x')]);
+  expect(notices.map(({ sender }) => sender)).toEqual(['x', 'alice', 'alice']);
+});

@@ -47,7 +47,7 @@ export class ChangeLog {
     return current.byAccount.get(account)?.find((change) => change.suspendedUri)?.suspendedUri;
   }
 
-  /** Returns the suspended accounts of this copy. It reads their changes again, because a final removal appends none. */
+  /** Returns the suspended accounts of this copy. It reads their changes again, because an earlier KMS records no final removal. */
   async listSuspended(): Promise<string[]> {
     let start = 0;
     let page: readonly MemberChange[] = [];
@@ -91,13 +91,13 @@ export class ChangeLog {
     });
   }
 
-  // A notice reports the last change before it or, if that is of the other kind, the next one.
+  // A notice reports the last change before it or, if that is of the other kind or a suspension, the next one.
   private findActor(account: string, { kind, created, sender }: Message): string {
     if (account === sender && kind === 'left') return sender; // a foreign account leaves by itself, though a member then tells the KMS
     const changes = this.byAccount.get(account) ?? [];
     const measureLead = ({ date }: MemberChange): number => Date.parse(date) - created.getTime();
     const last = changes.findLastIndex((change) => measureLead(change) <= 0);
-    const found = changes.slice(Math.max(last, 0), last + 2).find((change) => Boolean(change.removed) === (kind === 'left') && measureLead(change) <= maxClockSkewMs);
+    const found = changes.slice(Math.max(last, 0), last + 2).findLast((change) => Boolean(change.removed) === (kind === 'left') && measureLead(change) <= maxClockSkewMs);
     if (found) return found.actorId ?? account;
     return sender.startsWith('unknown@') ? account : sender; // the notice of a repair names no member
   }

@@ -64,6 +64,17 @@ export class Directory {
     return this.cache.get(account);
   }
 
+  /** @internal Returns the accounts of the own organization that are permanently deleted. It bypasses the cache. */
+  async findRemoved(accounts: readonly string[]): Promise<string[]> {
+    const ids = accounts.filter((a) => a.endsWith(this.suffix)).map((a) => a.slice(0, -this.suffix.length));
+    const removed = new Set(ids);
+    for (let i = 0; i < ids.length; i += maxLookup) {
+      const entries = await retry(() => this.services.backend.agent.lookUpPeople(ids.slice(i, i + maxLookup)));
+      for (const entry of entries) if (!entry.removed) removed.delete(entry.id);
+    }
+    return [...removed].map((id) => id + this.suffix);
+  }
+
   private lookUpBatch(): void {
     const { batch } = this;
     this.batch = [];

@@ -196,7 +196,8 @@ export class Members {
     return this.services.transport.call('PATCH', this.path, change);
   }
 
-  // Keeps the KMS and the appliance from choosing different moderators.
+  // Keeps the KMS and the appliance from choosing different moderators. The KMS refuses it to an
+  // acting moderator, whose successor both servers elect.
   private async appointSuccessor(): Promise<void> {
     const members = await this.list();
     const { account } = this.services.backend;

@@ -1,6 +1,6 @@
 // The interface text of the messages page, which loads with it.
 
-import { errorText, language, raw } from '../i18n';
+import { errorText, fillPlaceholders, language } from '../i18n';
 import type { Language, Text } from '../i18n';
 
 const en = {
@@ -56,6 +56,7 @@ const en = {
   joined: '{sender} added {names}',
   rejoined: '{names} joined',
   suspendedMember: 'Inactive. Rejoins if reactivated.',
+  removedMember: 'Permanently deleted. Cannot rejoin.',
   addedBy: 'Added by {name}',
   left: '{names} left',
   removed: '{sender} removed {names}',
@@ -110,6 +111,7 @@ const en = {
   memberActions: 'Actions for {name}',
   sendDirect: 'Send a direct message',
   promote: 'Make moderator',
+  promoteRefused: 'Only a permanent moderator or an administrator can appoint a moderator.',
   remove: 'Remove from space',
   removeTitle: 'Remove {name}?',
   removeText: 'They will no longer be able to open this space or read new messages.',
@@ -246,6 +248,7 @@ const ja: Record<MessagingKey, string> = {
   joined: '{sender} さんが {names} さんを追加しました',
   rejoined: '{names} さんが参加しました',
   suspendedMember: '利用停止中（再開すると再参加）',
+  removedMember: '完全に削除済み（再参加できません）',
   addedBy: '{name} さんが追加',
   left: '{names} さんが退出しました',
   removed: '{sender} さんが {names} さんをスペースから外しました',
@@ -300,6 +303,7 @@ const ja: Record<MessagingKey, string> = {
   memberActions: '{name} さんへの操作',
   sendDirect: 'ダイレクトメッセージを送る',
   promote: 'モデレーターにする',
+  promoteRefused: 'モデレーターを任命できるのは、正式なモデレーター（代理を除く）と管理者のみです。',
   remove: 'スペースから外す',
   removeTitle: '{name} さんをスペースから外しますか？',
   removeText: 'このスペースを開くことも、新しいメッセージを読むこともできなくなります。',
@@ -385,7 +389,7 @@ export const messagingTables: Record<Language, Record<MessagingKey, string>> = {
 
 /** The text of a key in the chosen language, with its {placeholders} filled in. */
 export function m(key: MessagingKey, values: Record<string, string | number> = {}): Text {
-  return raw(messagingTables[language()][key].replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole)));
+  return fillPlaceholders(messagingTables[language()][key], values);
 }
 
 /** The message for an error code. */

@@ -1,6 +1,8 @@
 package spaces
 
 import (
+	"slices"
+
 	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/membership"
 	"github.com/sotto-edge/sotto/internal/store"
@@ -11,6 +13,7 @@ var (
 	getElection = Domain.Query(`SELECT s.domain, s.moderated, s.incumbency,
 		coalesce(nullif(s.creator, ''), (SELECT min(m.account) FROM msg_member m WHERE m.space = s.id AND m.role = 'moderator' AND NOT m.acting AND m.joined_version = 0), ''),
 		EXISTS (SELECT 1 FROM msg_leaver l WHERE l.space = s.id AND l.role = 'moderator') FROM msg_space s WHERE s.id = ?`)
+	listActing    = Domain.Query(`SELECT account FROM msg_member WHERE space = ? AND acting`)
 	setIncumbency = Domain.Query(`UPDATE msg_space SET incumbency = ? WHERE id = ?`)
 )
 
@@ -61,6 +64,17 @@ func applyElection(tx *store.Tx, space string, e membership.Election) error {
 		if _, err := tx.Exec(assignRole, role, m.Moderator, space, m.Account); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkPromotions refuses an acting moderator's promotions. A repair may name a moderator who has returned.
+func (r *roster) checkPromotions(added []wire.Member, isRepair bool) error {
+	isPromotion := func(m wire.Member) bool {
+		return m.Role == wire.Moderator && (!isRepair || r.roles[m.Account] != wire.Moderator)
+	}
+	if slices.Contains(r.acting, r.t.actor) && slices.ContainsFunc(added, isPromotion) {
+		return wire.Errorf(wire.CodeForbidden, "%v", membership.ErrActingPromotion)
 	}
 	return nil
 }

@@ -223,7 +223,7 @@ func (t *transaction) appendNoticeFrom(sender, kind string, accounts []string) e
 var checkActingFor = Domain.Query(`SELECT EXISTS (SELECT 1 FROM msg_leaver l JOIN msg_member m ON m.space = l.space
 	WHERE l.space = ? AND l.account = ? AND l.role = 'moderator' AND m.account = ? AND m.acting)`)
 
-// removeSuspended makes an account's suspension final, if it has one. The members already have its notice.
+// removeSuspended makes an account's suspension final, if it has one.
 func (r *roster) removeSuspended(account string) error {
 	t, acting := r.t, false
 	if err := t.One(checkActingFor, []any{t.space.ID, account, t.actor}, &acting); err != nil {
@@ -234,7 +234,7 @@ func (r *roster) removeSuspended(account string) error {
 	if found, err := t.Exec(deleteLeaver, t.space.ID, account); err != nil || found == 0 {
 		return err
 	}
-	r.changed = true
+	r.removedLeavers, r.changed = append(r.removedLeavers, account), true
 	_, err := t.Exec(insertDeparture, t.space.ID, account)
 	return err
 }

@@ -78,6 +78,10 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := t.updateDepartures(in); err != nil {
 			return err
 		}
+		acting, err := store.All(t.Tx, listActing, []any{id}, scanText)
+		if err != nil {
+			return err
+		}
 		added, err := Editor{t}.resumeAdded(in)
 		if err != nil {
 			return err
@@ -87,7 +91,11 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 			return err
 		}
 		r := newRoster(t, members)
+		r.acting = acting
 		if err := r.remove(in.Remove); err != nil {
+			return err
+		}
+		if err := r.checkPromotions(added, in.IsRepair()); err != nil {
 			return err
 		}
 		if err := r.add(added); err != nil {
@@ -105,15 +113,19 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := r.save(); err != nil {
 			return err
 		}
-		sender := actor
-		if in.IsRepair() && !in.IsLeave(actor) {
-			sender = wire.NameUnknownSender(t.space.Domain)
-		}
-		if err := t.appendNoticeFrom(sender, wire.Left, r.left); err != nil {
-			return err
-		}
-		return t.appendNoticeFrom(sender, wire.Joined, r.joined)
+		return r.appendNotices(in)
 	})
+}
+
+func (r *roster) appendNotices(in wire.MemberChange) error {
+	t, sender := r.t, r.t.actor
+	if in.IsRepair() && !in.IsLeave(t.actor) {
+		sender = wire.NameUnknownSender(t.space.Domain)
+	}
+	if err := t.appendNoticeFrom(sender, wire.Left, slices.Concat(r.left, r.removedLeavers)); err != nil {
+		return err
+	}
+	return t.appendNoticeFrom(sender, wire.Joined, r.joined)
 }
 
 func checkMembers(members []wire.Member) error {
@@ -163,6 +175,9 @@ type roster struct {
 	roles        map[string]string
 	joined, left []string
 	changed      bool
+
+	acting         []string // the acting moderators before the change
+	removedLeavers []string // suspended members, who get no event
 }
 
 func newRoster(t *transaction, members []wire.Member) *roster {
@@ -217,9 +232,10 @@ func (r *roster) remove(accounts []string) error {
 	return nil
 }
 
-// keepModerator appoints a successor if a removal has left a moderated space in need of one.
+// keepModerator appoints a successor if a removal has left a moderated space in need of one. An
+// acting moderator is replaced by an election instead.
 func (r *roster) keepModerator(bySeniority []wire.Member) error {
-	if len(r.left) == 0 {
+	if len(r.left) == 0 || len(r.acting) > 0 {
 		return nil
 	}
 	rules, err := r.t.readRules()

@@ -9,6 +9,7 @@ import type { Entry } from '../../ui/menu';
 import { choice } from '../../ui/parts';
 import type { Member } from '../members';
 import type { Space } from '../space';
+import { hasCode } from '../transport';
 import type { Notify, Presence } from '../wire';
 import { botTag } from './bottag';
 import { PartCache, iconButton, onChange, perform, textButton } from './context';
@@ -18,7 +19,7 @@ import { badgeAvatar, describeAffiliation, externalTag, isExternal, nameOf } fro
 import { canAskForNotifications } from './notifications';
 import { renewPush } from './pushsetup';
 
-interface ListedMember extends Member { readonly suspended?: boolean }
+interface ListedMember extends Member { readonly suspended?: boolean; readonly removed?: boolean }
 
 const canManage = ({ info }: Space): boolean => !info.peer && (info.moderator || !info.moderated);
 const canManageMembers = (space: Space): boolean => canManage(space) && !space.info.host;
@@ -43,6 +44,11 @@ export function details(context: Context, space: Space): Part {
   const rows = new PartCache<Part>();
   const drawTitle = onChange((text: string) => { title.value = text; });
   const drawNotify = onChange(showNotify);
+  const removedAccounts = new Set<string>();
+  const checkSuspended = onChange((accounts: string) => void client.directory.findRemoved(accounts.split(' ')).then((found) => {
+    for (const account of found) removedAccounts.add(account);
+    if (found.length > 0) context.redraw();
+  }, () => undefined)); // after a failure, they are shown as inactive
 
   return {
     element: h('div', { class: 'msg-details' }, rename, h('div', { class: 'stack tight' }, notify, allow),
@@ -53,22 +59,27 @@ export function details(context: Context, space: Space): Part {
       allow.hidden = !canAskForNotifications();
       drawTitle(space.info.title);
       drawNotify(space.info.notify);
-      const absent = space.members.suspended.map((account) => ({ account, moderator: false, read: 0, suspended: true }));
+      checkSuspended(space.members.suspended.join(' '));
+      const absent = space.members.suspended.map((account) => ({ account, moderator: false, read: 0, suspended: true, removed: removedAccounts.has(account) }));
       const listed: ListedMember[] = [...space.members.current ?? [], ...absent];
-      setChildren(members, rows.sync(listed, ({ account, moderator, addedBy, suspended }) => `${account} ${moderator} ${addedBy} ${suspended}`,
+      setChildren(members, rows.sync(listed, ({ account, moderator, addedBy, suspended, removed }) => `${account} ${moderator} ${addedBy} ${suspended} ${removed}`,
         (member) => memberRow(context, space, space.info.peer ? { ...member, moderator: false, addedBy: '' } : member)).map((row) => row.element));
     },
   };
 }
 
-function memberRow(context: Context, space: Space, { account, moderator, addedBy, suspended }: ListedMember): Part {
+function memberRow(context: Context, space: Space, { account, moderator, addedBy, suspended, removed }: ListedMember): Part {
   const { client } = context;
   const own = account === client.account;
   const who = h('span', { class: 'msg-person' });
   const more = iconButton('more', raw(''), 'member-menu');
+  const explainRefusal = (e: unknown): void => {
+    if (!hasCode(e, 'forbidden')) throw e;
+    context.app.notice(m('promoteRefused'), 'warn');
+  };
   const listActions = (): Entry[] => {
     const entries: Entry[] = suspended ? [] : [{ label: m('sendDirect'), action: 'direct', glyph: 'chat', run: () => void perform(context, visitDirect(context, account)) }];
-    if (space.info.moderator && !space.info.host && !moderator && !suspended) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account)) });
+    if (space.info.moderator && !space.info.host && !moderator && !suspended) entries.push({ label: m('promote'), action: 'promote', glyph: 'crown', run: () => void perform(context, space.members.promote(account).catch(explainRefusal)) });
     const remove = (): void => confirmAction(m('removeTitle', { name: nameOf(client, account) }), m('removeText'), m('remove'), () => space.members.remove(account));
     if (canManageMembers(space)) entries.push({ label: m('remove'), action: 'remove', glyph: 'remove', danger: true, run: remove });
     return entries;
@@ -78,7 +89,7 @@ function memberRow(context: Context, space: Space, { account, moderator, addedBy
     const tags = [own && h('span', { class: 'msg-tag' }, m('you')), moderator && h('span', { class: 'msg-tag' }, m('moderator')), botTag(account), isExternal(client, account) && externalTag()];
     who.replaceChildren(badgeAvatar(name, false, presence),
       h('span', { class: 'msg-lines' }, h('span', { class: 'msg-tagged' }, h('span', {}, name), ...tags), ...describeAffiliation(client.directory.get(account)),
-        suspended ? h('span', { class: 'help msg-suspended' }, m('suspendedMember')) : null,
+        suspended ? h('span', { class: 'help msg-suspended' }, m(removed ? 'removedMember' : 'suspendedMember')) : null,
         adder ? h('span', { class: 'help msg-added-by' }, m('addedBy', { name: adder })) : null));
   });
   return {
