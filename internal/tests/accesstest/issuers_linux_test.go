@@ -173,6 +173,7 @@ func TestRecreatedSCIMUserKeepsConversations(t *testing.T) {
 	must.Eventually(t, func() error { return l.readAs("", signIn, space.ID(), sent) })
 }
 
+// Row I10.
 func TestHoldKeepsNameOfLeaver(t *testing.T) {
 	suite.Require(t, suite.Access)
 	t.Parallel()

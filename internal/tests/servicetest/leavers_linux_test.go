@@ -26,7 +26,7 @@ import (
 )
 
 // A remote identity service with a verifier token names leavers only to its KMS and its appliance,
-// and asks the appliance for legal holds before it erases a name.
+// and asks the appliance for legal holds before it erases a name (I10).
 func TestRemoteIdentityProtectsLeavers(t *testing.T) {
 	suite.Require(t, suite.Keys)
 	t.Parallel()
