@@ -11222,8 +11222,8 @@ var kv = {
 function jv(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	let n = String(e.reason ?? "");
-	throw new i(/^(daily_limit|unknown_account|account_gone): /.exec(n)?.[1] ?? kv[t] ?? "internal", n);
+	let n = String(e.reason ?? ""), [r = "", a] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
+	throw new i(a ?? kv[t] ?? "internal", n.slice(r.length));
 }
 var Mv = (e) => ({
 	...Pv,
@@ -11941,6 +11941,14 @@ var gy = class {
 	}
 	get(e) {
 		return !this.cache.has(e) && !this.requested.has(e) && (this.requested.add(e), this.batch.push(e) === 1 && queueMicrotask(() => this.lookUpBatch())), this.cache.get(e);
+	}
+	async findRemoved(e) {
+		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
+		for (let e = 0; e < t.length; e += _y) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + _y)));
+			for (let e of r) e.removed || n.delete(e.id);
+		}
+		return [...n].map((e) => e + this.suffix);
 	}
 	lookUpBatch() {
 		let { batch: e } = this;
@@ -13064,7 +13072,7 @@ var cx = class {
 	}
 	findActor(e, { kind: t, created: n, sender: r }) {
 		if (e === r && t === "left") return r;
-		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).find((e) => !!e.removed == (t === "left") && a(e) <= mx);
+		let i = this.byAccount.get(e) ?? [], a = ({ date: e }) => Date.parse(e) - n.getTime(), o = i.findLastIndex((e) => a(e) <= 0), s = i.slice(Math.max(o, 0), o + 2).findLast((e) => !!e.removed == (t === "left") && a(e) <= mx);
 		return s ? s.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
 }, _x = 1e4;
