@@ -67,6 +67,7 @@ export class Transport {
     if (response.status === 401 && !refused) {
       return this.fetch(method, path, init, { authorization: credentials.authorization, nonce: response.headers.get('dpop-nonce') ?? '' });
     }
+    if (response.status === 401) this.nonce = ''; // its issuer may be unreachable, and the next attempt may need none
     const problem = await response.json().catch(() => null) as Problem | null; // a proxy's error page has only its status
     const fallback = response.status === 404 ? 'no_messaging' : response.status === 413 ? 'too_large' : 'network';
     throw new Failure(problem?.code ?? fallback, problem?.detail ?? `status ${response.status}`);
