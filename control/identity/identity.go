@@ -56,6 +56,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/identity/switches"
 	"github.com/sotto-edge/sotto/internal/feature/identity/tokens"
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
 )
@@ -73,7 +74,7 @@ type Config struct {
 	// Store must have Domain. The service does not close it.
 	Store *store.Store
 	// Shared says that other instances serve the same store, which must also have sharedstate.Domain.
-	// Proofs then need a nonce of this instance, lockouts are kept in the store, and the revocations
+	// Proofs then need a nonce, used proofs and lockouts are kept in the store, and the revocations
 	// of other instances are polled.
 	Shared bool
 	// Seed is the secret from which all keys derive. Its holder can impersonate any user.
@@ -148,7 +149,11 @@ func Open(ctx context.Context, cfg Config) (*Service, error) {
 func connectParts(cfg Config, c *core.Core, tasks *run.Group) *Service {
 	wrapper := secrets.NewWrapper(cfg.Seed)
 	lockouts := lockout.New(lockout.Config{Shared: cfg.Shared, Store: cfg.Store, Seed: cfg.Seed, Now: cfg.Now})
-	proofs := dpop.NewVerifier(dpop.Config{Now: cfg.Now, NonceOnly: cfg.Shared})
+	proofs := dpop.NewVerifier(dpop.Config{Now: cfg.Now})
+	if cfg.Shared {
+		key := cfg.Seed.Derive("identity DPoP nonces").Key()
+		proofs = sharedstate.NewProofVerifier(cfg.Store, key[:], cfg.Now)
+	}
 	anonymousProofs := proofs.Apart()
 	flows := flow.NewStore(c, wrapper)
 	keys := tokens.NewKeys(c, cfg.Seed)

@@ -156,8 +156,7 @@ func (p *tape) again(to http.Handler) (int, string) {
 	return w.Code, w.Body.String()
 }
 
-// Where several nodes serve one database, a request counts at the node that it was made for: whoever has recorded it is refused by the
-// others, too (row TD7).
+// All nodes that share a database refuse a request that one of them has accepted (row TD7).
 func TestReplayElsewhere(t *testing.T) {
 	r := start(t, newDatabase(t, storetest.SQLite))
 	r.first()
@@ -173,7 +172,7 @@ func TestReplayElsewhere(t *testing.T) {
 	}
 	refused := func(what string) {
 		t.Helper()
-		if status, body := p.again(there); status != 401 || !strings.Contains(body, wire.CodeNonce) {
+		if status, body := p.again(there); status != 401 || r.last().Reason != string(identity.CauseReplayed) {
 			t.Errorf("%s at another node: %d %s", what, status, body)
 		}
 		if status, body := p.again(here); status != 401 || strings.Contains(body, wire.CodeNonce) || r.last().Reason != string(identity.CauseReplayed) {
@@ -189,7 +188,7 @@ func TestReplayElsewhere(t *testing.T) {
 	}
 	refused("a request")
 	p.way = there
-	if err := d.Do(t.Context(), http.MethodGet, "/v1/me", nil, nil); err != nil { // it gets a nonce there
+	if err := d.Do(t.Context(), http.MethodGet, "/v1/me", nil, nil); err != nil {
 		t.Errorf("the device itself at another node: %v", err)
 	}
 }

@@ -39,6 +39,9 @@ var (
 	ErrReplayed  = errors.New("dpop: proof replayed")
 	ErrNonce     = errors.New("dpop: proof is not fresh: nonce required")
 	ErrBusy      = errors.New("dpop: too many proofs")
+
+	// ErrUnavailable means that the proof could not be recorded. It says nothing about the sender.
+	ErrUnavailable = errors.New("dpop: the shared replay cache is unavailable")
 )
 
 // Header is that of a proof, NonceHeader that of a nonce in an answer (RFC 9449 §4.1 and §8).

@@ -1,9 +1,7 @@
 package dpop
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/binary"
 	"sync"
 	"time"
 
@@ -20,12 +18,15 @@ type Config struct {
 	Remembered int
 	// PerAccount is how many of them may come with tokens of one account: nobody who has one fills the memory of all. [2 000]
 	PerAccount int
-	// NonceOnly takes no proof without a nonce of this Verifier: for who has others beside him that look at the same requests, and do not
-	// know what he has seen.
+	// NonceOnly refuses proofs without a nonce.
 	NonceOnly bool
-	// Shared, if set, detects replay across processes. Only proofs without a nonce need it, because
-	// a nonce is valid in one process only. If it fails, the client is asked for a nonce.
+	// Shared, if set, detects replay across processes. Without NonceKey it records only the proofs
+	// that have no nonce, and if it fails, the client is asked for one. A proof with a nonce is
+	// recorded by the issuer of the nonce, which other processes reach if Shared is a [Cluster].
 	Shared ReplayCache
+	// NonceKey makes nonces valid in all processes that have the key. Shared then records every
+	// proof, and its failure is ErrUnavailable. It is ignored without Shared. [a random key]
+	NonceKey []byte
 	// Now is the clock. [time.Now]
 	Now func() time.Time
 }
@@ -39,8 +40,10 @@ type ReplayCache interface {
 // Verifier checks proofs. All methods may be called from any goroutine.
 type Verifier struct {
 	cfg     Config
-	forgets bool   // the oldest, when the memory is full
-	key     []byte // of nonces: those of another process are none
+	forgets bool    // the oldest, when the memory is full
+	key     []byte  // authenticates nonces
+	cluster Cluster // may be nil
+	node    string  // this process in cluster
 	started time.Time
 
 	mu     sync.Mutex
@@ -74,7 +77,14 @@ func NewVerifier(cfg Config) *Verifier {
 		cfg.Now = time.Now
 	}
 	now := cfg.Now()
-	return &Verifier{cfg: cfg, key: random(32), started: now, turned: now, spans: [2]span{newSpan(), newSpan()}}
+	v := &Verifier{cfg: cfg, key: random(32), started: now, turned: now, spans: [2]span{newSpan(), newSpan()}}
+	if v.sharesNonceKey() {
+		v.key = cfg.NonceKey
+	} else if cluster, ok := cfg.Shared.(Cluster); ok {
+		v.cluster = cluster
+		v.node = cluster.Register(v)
+	}
+	return v
 }
 
 // Apart returns a verifier that takes the same nonces and has a memory of its own, for requests that strangers may send as many of as they
@@ -111,11 +121,25 @@ func (v *Verifier) VerifyFor(of token.Claims, proof string, r Request) error {
 func (v *Verifier) checkReplay(key token.ProofKey, c claims, account string) error {
 	sum := sha256.Sum256([]byte(key.Thumbprint() + c.ID))
 	mark := [16]byte(sum[:16])
-	if err := v.first(mark, account); err != nil || v.cfg.Shared == nil || c.Nonce != "" {
+	if err := v.first(mark, account); err != nil || v.cfg.Shared == nil {
 		return err
 	}
-	// The second window allows for a process whose clock is behind.
-	switch added, err := v.cfg.Shared.Add(mark, c.issuedAt().Add(2*v.cfg.Window)); {
+	// Each proof has exactly one place that decides whether it is new, and its signed nonce selects
+	// that place. Falling back to another one would accept the proof twice.
+	if nonce, node := v.splitNonce(c.Nonce); node != "" {
+		return v.cluster.Redeem(node, Redemption{Nonce: nonce, Proof: mark, Account: account})
+	}
+	// Records outlive their proofs, to allow for a process whose clock is behind.
+	expires := c.issuedAt().Add(2 * v.cfg.Window)
+	if c.Nonce != "" {
+		if !v.sharesNonceKey() {
+			return nil
+		}
+		expires = v.readNonceExpiry(c.Nonce).Add(v.cfg.Nonce)
+	}
+	switch added, err := v.cfg.Shared.Add(mark, expires); {
+	case err != nil && v.sharesNonceKey():
+		return ErrUnavailable
 	case err != nil:
 		return ErrNonce
 	case !added:
@@ -147,7 +171,8 @@ func (v *Verifier) check(proof string, r Request) (token.ProofKey, claims, error
 func (v *Verifier) fresh(c claims) bool {
 	now := v.cfg.Now()
 	if c.Nonce != "" || v.cfg.NonceOnly {
-		return v.fromHere(c.Nonce, now)
+		nonce, node := v.splitNonce(c.Nonce)
+		return node != "" || v.isNonceCurrent(nonce) // another node checks its own in checkReplay
 	}
 	made := c.issuedAt()
 	return !made.Before(v.started) && made.After(now.Add(-v.cfg.Window)) && made.Before(now.Add(v.cfg.Window))
@@ -187,28 +212,4 @@ func (v *Verifier) first(mark [16]byte, account string) error {
 		v.spans[0].by[account]++
 	}
 	return nil
-}
-
-// A nonce is when it ends, in seconds, and a MAC over that.
-const nonceLen = 8 + 16
-
-// Nonce returns a nonce for who was refused with ErrNonce.
-func (v *Verifier) Nonce() string {
-	return encoding.EncodeToString(v.seal(uint64(v.cfg.Now().Add(v.cfg.Nonce).Unix())))
-}
-
-func (v *Verifier) seal(until uint64) []byte {
-	b := binary.BigEndian.AppendUint64(make([]byte, 0, nonceLen), until)
-	m := hmac.New(sha256.New, v.key)
-	m.Write(b)
-	return append(b, m.Sum(nil)[:nonceLen-8]...)
-}
-
-func (v *Verifier) fromHere(nonce string, now time.Time) bool {
-	b, err := encoding.DecodeString(nonce)
-	if err != nil || len(b) != nonceLen {
-		return false
-	}
-	until := binary.BigEndian.Uint64(b)
-	return hmac.Equal(b, v.seal(until)) && uint64(now.Unix()) < until
 }

@@ -149,6 +149,9 @@ func (a Administration) admit(w http.ResponseWriter, r *http.Request, word strin
 		w.Header().Set("WWW-Authenticate", `DPoP algs="ES256 EdDSA", error="`+told.Code+`"`) // RFC 9449 §7.1
 		tell(w, told)
 		return "", false
+	case errors.Is(err, dpop.ErrUnavailable):
+		tell(w, refusal{Status: http.StatusServiceUnavailable, Code: "unavailable", Detail: "the database is unavailable", Hint: "retry later"})
+		return "", false
 	case errors.Is(err, dpop.ErrBusy): // another session would not help
 		tell(w, refusal{Status: http.StatusTooManyRequests, Code: "busy", Detail: "too many requests", Hint: "reduce the request rate and retry later"})
 		return "", false

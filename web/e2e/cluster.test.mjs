@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { officerFlags, runKms } from './approval.mjs'
 import { chromium, firefox, link, root, sameSecurityCode, until } from './lab.mjs'
+import { Device } from './messaging.mjs'
 import { awaitSegment, fillStreamDialog, listConnectors, listenRtmp, toggleStream } from './streaming.mjs'
 import { unless } from './suites.mjs'
 import { describeVideo, downloadVideo, openNewestRecording, setRecording, startMeetingSignedIn } from './video.mjs'
@@ -428,5 +429,31 @@ test('the viewers of an encrypted link play on through a takeover and the rekeys
     assert.equal((await viewerState(viewer)).alarms, 0)
     assert.ok(await viewer.do(() => window.sotto.pc === window.firstConnection), `${viewer.name} has kept the connection`)
   }
+  cluster.passed = true
+})
+
+// A10: the page keeps the DPoP nonce that one node gives it during the outage.
+test('the messages page recovers from a database outage without a reload', { timeout, skip: unless('cluster') }, async (t) => {
+  const cluster = await startCluster(t, '', { services: true })
+  const server = { data: cluster.nodes.n1.data, url: cluster.url }
+  const ann = await Device.open(cr, server, 'Ann')
+  await ann.claim(server)
+  await ann.page.goto(`${cluster.url}/messages`)
+  await ann.createGroup('Notes', [])
+  await ann.send('before')
+  await ann.row('before')
+
+  await cluster.call('stop-database')
+  await Promise.all([ann.page.waitForResponse((response) => 'dpop-nonce' in response.headers()), ann.send('during')])
+  await cluster.call('start-database')
+  await ann.row('during')
+
+  const refused = []
+  ann.page.on('response', (response) => response.status() === 401 && refused.push(response.url()))
+  for (const text of ['first', 'second', 'third']) {
+    await ann.send(text)
+    await ann.row(text)
+  }
+  assert.deepEqual(refused, [])
   cluster.passed = true
 })

@@ -20,7 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/certfile"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
-	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/kms/access"
 	"github.com/sotto-edge/sotto/internal/kms/commands"
@@ -198,9 +197,13 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	}))); err != nil {
 		return err
 	}
+	proofs, err := newProofVerifier(ctx, database, store.Remote(storeCfg.Database))
+	if err != nil {
+		return err
+	}
 	if err := p.ServeSocket(c.AccountsSocket, ops.Administration{
 		Host: c.Domain, Keyring: keys, Refused: auditLog.AdminRefused, Log: log, Visitors: issuer.Visitors{
-			Tokens: users, Proofs: dpop.NewVerifier(dpop.Config{NonceOnly: store.Remote(storeCfg.Database)}),
+			Tokens: users, Proofs: proofs,
 			SignedOut: func(device string) bool { return users.Admit(ctx, wire.Caller{Device: device}) != nil },
 		},
 	}.Handler()); err != nil {

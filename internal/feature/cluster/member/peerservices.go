@@ -62,7 +62,8 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	p := &PeerServices{Replays: sharedstate.NewReplayCache(db, replayCacheTimeout), First: first == self, links: m.Links, peers: m.ListPeers}
+	replays := newProofExchange(sharedstate.NewReplayCache(db, replayCacheTimeout), m.Links, m.ListPeers)
+	p := &PeerServices{Replays: replays, First: first == self, links: m.Links, peers: m.ListPeers}
 	purge := sharedstate.NewPurgeJob(db, m.log)
 	m.metrics.ExposeJob(purge)
 	p.AddTask("shared state", func(ctx context.Context) error { return errors.Join(purge.Run(ctx), db.Close()) })

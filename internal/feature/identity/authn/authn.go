@@ -163,7 +163,7 @@ func (s *Authenticator) refuseProof(ctx context.Context, e core.Entry, err error
 	switch {
 	case errors.Is(err, dpop.ErrNonce):
 		return problem.Coded(http.StatusUnauthorized, wire.CodeNonce, "the DPoP proof's timestamp or nonce is not current", "retry with a proof that contains the nonce from the header "+dpop.NonceHeader)
-	case errors.Is(err, dpop.ErrBusy):
+	case errors.Is(err, dpop.ErrBusy), errors.Is(err, dpop.ErrUnavailable):
 		return core.Unavailable()
 	case errors.Is(err, dpop.ErrSignature):
 		cause = core.CauseSignature

@@ -200,6 +200,8 @@ func (o *oauthEndpoints) verifyProof(r *http.Request, request *tokenRequest) err
 	switch {
 	case errors.Is(err, dpop.ErrNonce):
 		return problem.Coded(http.StatusBadRequest, wire.CodeNonce, "repeat the request with the nonce from the header "+dpop.NonceHeader, "")
+	case errors.Is(err, dpop.ErrUnavailable):
+		return core.Unavailable()
 	case err != nil:
 		return refuseOAuth(request.entry, oauth.InvalidProof, err.Error())
 	}

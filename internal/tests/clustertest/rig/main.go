@@ -102,6 +102,11 @@ func (r rig) execute(req request) (any, error) {
 		return nil, node.Kill()
 	case "start":
 		return nil, errors.Join(node.Start(ctx), r.lab.WaitForMembers(ctx, r.lab.Nodes...))
+	case "stop-database":
+		r.lab.Database.Stop()
+		return nil, nil
+	case "start-database":
+		return nil, r.lab.Database.Start()
 	case "filter":
 		return nil, node.Filter(req.Text)
 	case "join":
