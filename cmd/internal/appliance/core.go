@@ -64,7 +64,8 @@ func (a *appliance) openCore(ctx context.Context) (err error) {
 	}
 	c.database, c.rooms = store.NewMonitor(c.store), signaling.NewRooms(c.roomIDs, c.store)
 	if c.events, err = operations.OpenEvents(operations.EventsConfig{
-		Settings: a.cfg, DataDir: a.dir, Version: a.opts.Version, Store: c.store, Successor: a.isSuccessor(), Log: a.log, Metrics: a.metrics,
+		Settings: a.cfg, DataDir: a.dir, Version: a.opts.Version, Store: c.store, Successor: a.isSuccessor(),
+		Cluster: a.cluster, Log: a.log, Metrics: a.metrics,
 	}); err != nil {
 		return err
 	}

@@ -93,6 +93,7 @@ type event struct {
 	id, kind          string
 	created, attempts int64
 	body              []byte
+	condition         Condition // nil: always
 }
 
 // New starts to deliver, beginning with the events that earlier processes have left.
@@ -124,8 +125,18 @@ func signal(c chan struct{}) {
 	}
 }
 
+// A Condition decides whether an event is sent. It runs in the transaction that writes the event, so
+// its own writes commit with it. It may run again, even after a commit whose confirmation was lost.
+type Condition func(*store.Tx) (bool, error)
+
 // Send queues an event, whose data is encoded as JSON.
 func (o *Outbox) Send(kind string, at time.Time, data any) error {
+	return o.SendIf(kind, at, data, nil)
+}
+
+// SendIf is Send with a condition. Conditions run in the order of the calls, whether or not an
+// endpoint subscribes to the event.
+func (o *Outbox) SendIf(kind string, at time.Time, data any, condition Condition) error {
 	body, err := json.Marshal(payload{kind, at.UTC(), data})
 	if err != nil {
 		return fmt.Errorf("outbox: %w", err)
@@ -137,7 +148,7 @@ func (o *Outbox) Send(kind string, at time.Time, data any) error {
 		return nil
 	}
 	o.last = max(o.last+1, store.Micros(time.Now())) // distinct, because it orders the queue
-	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body})
+	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body, condition: condition})
 	signal(o.queued)
 	return nil
 }
@@ -192,14 +203,9 @@ func (o *Outbox) flush(ctx context.Context) error {
 		return nil
 	}
 	if err := o.cfg.Store.Update(ctx, func(tx *store.Tx) error {
-		for _, c := range o.couriers {
-			for _, e := range events {
-				if !c.wants(e.kind) {
-					continue
-				}
-				if _, err := tx.Exec(insertEvent, c.id(), e.id, e.created, e.created, e.body); err != nil {
-					return err
-				}
+		for _, e := range events {
+			if err := o.writeEvent(tx, e); err != nil {
+				return err
 			}
 		}
 		return nil
@@ -211,6 +217,23 @@ func (o *Outbox) flush(ctx context.Context) error {
 	o.mu.Unlock()
 	for _, c := range o.couriers {
 		signal(c.wake)
+	}
+	return nil
+}
+
+func (o *Outbox) writeEvent(tx *store.Tx, e event) error {
+	if e.condition != nil {
+		if send, err := e.condition(tx); err != nil || !send {
+			return err
+		}
+	}
+	for _, c := range o.couriers {
+		if !c.wants(e.kind) {
+			continue
+		}
+		if _, err := tx.Exec(insertEvent, c.id(), e.id, e.created, e.created, e.body); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/control/usage"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/lifecycle"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
@@ -30,6 +31,7 @@ type EventsConfig struct {
 	Store    *store.Store
 	// Successor is set in the new process of an in-place upgrade, which records no start.
 	Successor bool
+	Cluster   *member.Member // nil on a single node
 	Log       *slog.Logger
 	Metrics   *obs.Metrics
 }
@@ -49,11 +51,26 @@ type Events struct {
 func OpenEvents(cfg EventsConfig) (_ *Events, err error) {
 	e := &Events{log: newActivityLog(cfg.Settings.Activity, cfg.Store, cfg.Version, cfg.Successor, cfg.Log, cfg.Metrics)}
 	e.Activity, e.Usage, e.Close = e.log.Log, e.log.usage.Recorder, e.close
-	if e.webhooks, err = newWebhooks(cfg.Settings.Webhooks, cfg.Store, cfg.DataDir, cfg.Successor, cfg.Log, cfg.Metrics); err != nil {
+	// A crash of a single node ends all meetings without an event; receivers learn of it from the next
+	// start. Meetings outlive an upgrade, and the processes of a cluster.
+	announceStart := !cfg.Successor && cfg.Cluster == nil
+	if e.webhooks, err = newWebhooks(cfg.Settings.Webhooks, cfg.Store, cfg.DataDir, announceStart, cfg.Log, cfg.Metrics); err != nil {
 		return nil, errors.Join(fmt.Errorf("webhooks: %w", err), e.close())
 	}
-	e.listener = webhookListener{e.webhooks, cfg.Log}
+	e.listener = webhookListener{sender: e.webhooks, log: cfg.Log}
+	if e.webhooks != nil && cfg.Cluster != nil {
+		e.listener.cluster = lifecycle.New(lifecycle.Config{
+			Members: cfg.Cluster.Members, Successor: cfg.Successor, Outbox: e.webhooks, Store: cfg.Store, Log: cfg.Log,
+		})
+	}
 	return e, nil
+}
+
+// watchCluster reports failed nodes and lost meetings, if this is a cluster with webhooks.
+func (e *Events) watchCluster(routing *member.Routing) {
+	if reporter := e.listener.cluster; reporter != nil {
+		routing.AddClusterTask("cluster webhooks", func(ctx context.Context) error { return reporter.Run(ctx, routing.Directory()) })
+	}
 }
 
 // Witness implements signaling.Witness.
@@ -84,6 +101,9 @@ func (e *Events) WatchTURN(stats func() turn.Stats) (stop func() error) {
 }
 
 func (e *Events) close() error {
+	if e.listener.cluster != nil && e.log.running.Load() {
+		e.listener.cluster.ReportStop()
+	}
 	if e.webhooks != nil {
 		e.webhooks.Close()
 	}

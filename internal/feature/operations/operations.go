@@ -104,6 +104,7 @@ func Open(cfg Config) (*Operations, error) {
 
 	var operations http.Handler
 	if cfg.Routing != nil {
+		cfg.Events.watchCluster(cfg.Routing)
 		operations = cfg.Routing.NewAdminHandler(api, gate)
 	} else {
 		operations = admin.New(api, cfg.Log)

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/internal/control/outbox"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/lifecycle"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -42,15 +43,13 @@ func listWebhookEndpoints(cfg config.Webhooks, dir string) (endpoints []outbox.E
 }
 
 // newWebhooks returns the webhook queue, or nil if no receiver is configured.
-func newWebhooks(cfg config.Webhooks, db *store.Store, dir string, successor bool, log *slog.Logger, metrics *obs.Metrics) (*outbox.Outbox, error) {
+func newWebhooks(cfg config.Webhooks, db *store.Store, dir string, announceStart bool, log *slog.Logger, metrics *obs.Metrics) (*outbox.Outbox, error) {
 	endpoints, err := listWebhookEndpoints(cfg, dir)
 	if err != nil || len(endpoints) == 0 {
 		return nil, err
 	}
 	s := outbox.New(outbox.Config{Store: db, Endpoints: endpoints, Log: log})
-	// A crash ends all meetings without an event; receivers learn of it from the next start. An upgrade
-	// ends none.
-	if !successor {
+	if announceStart {
 		if err := s.Send("server.started", time.Now(), struct{}{}); err != nil {
 			return s, err
 		}
@@ -80,8 +79,9 @@ func (w webhookAdmin) EnableWebhook(ctx context.Context, name string) error {
 
 // webhookListener turns meeting events into webhooks.
 type webhookListener struct {
-	sender *outbox.Outbox
-	log    *slog.Logger
+	sender  *outbox.Outbox
+	cluster *lifecycle.Reporter // nil on a single node
+	log     *slog.Logger
 }
 
 // eventNames are the event types of webhooks and of the activity log.
@@ -111,6 +111,14 @@ type webhookParticipant struct {
 func (w webhookListener) Witness(e signaling.LifeEvent) {
 	kind, ok := eventNames[e.Type]
 	if !ok {
+		return
+	}
+	switch {
+	case w.cluster != nil && e.Type == signaling.MeetingStarted:
+		w.cluster.ReportMeetingStart(e.Room, e.At)
+		return
+	case w.cluster != nil && e.Type == signaling.MeetingEnded:
+		w.cluster.ReportMeetingEnd(e.Room, e.At)
 		return
 	}
 	data := webhookData{Room: e.Room, Reason: e.Why, Seconds: int(e.For.Seconds())}

@@ -231,6 +231,26 @@ func (d *Directory) HasMeeting(room string) bool {
 	return !errors.Is(err, ErrNoMeeting)
 }
 
+// ConfirmVacant reports whether a room has no meeting, not even on a node that is unreachable.
+func (d *Directory) ConfirmVacant(tx *store.Tx, room string) (bool, error) {
+	if d.HasMeeting(room) || d.Isolated() {
+		return false, nil
+	}
+	_, err := d.readOwner(tx, room)
+	if vacant := errors.Is(err, ErrNoMeeting); vacant || errors.Is(err, errPending) {
+		return vacant, nil
+	}
+	return false, err
+}
+
+// ConfirmDead reports whether another node is disconnected and writes no heartbeat.
+func (d *Directory) ConfirmDead(tx *store.Tx, id node.ID) (bool, error) {
+	if d.table.recentlyConnected(id) || d.Isolated() {
+		return false, nil
+	}
+	return d.liveness.confirmDead(tx, id)
+}
+
 // Watch returns a context that ends when another node takes a room from the given owner, or when
 // the owner becomes unreachable. It does not end with the meeting.
 func (d *Directory) Watch(ctx context.Context, room string, owner node.ID) (context.Context, context.CancelFunc) {

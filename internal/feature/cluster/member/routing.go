@@ -93,6 +93,9 @@ func (r *Routing) AddClusterTask(name string, run func(context.Context) error) {
 // Context ends when this process no longer takes part in the cluster.
 func (r *Routing) Context() context.Context { return r.tasks.Context() }
 
+// Directory returns the directory of rooms.
+func (r *Routing) Directory() *directory.Directory { return r.directory }
+
 // ListConnected returns the nodes with which this one currently exchanges announcements.
 func (r *Routing) ListConnected() []node.ID { return r.directory.Peers() }
 
