@@ -91,7 +91,7 @@ func reachLoopback(t *testing.T, certFile string) func(*lab.Node) http.RoundTrip
 	}
 }
 
-// Every API accepts the DPoP nonces of every node, and each proof once (A10).
+// Every API accepts the DPoP nonces of every node, and each proof once (A10, TD7).
 func TestProofsBehindRoundRobin(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	needNamespaces(t)
