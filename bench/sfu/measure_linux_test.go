@@ -124,6 +124,7 @@ func TestProtected(t *testing.T) {
 func TestIdle(t *testing.T) {
 	suite.Require(t, suite.Tools)
 	c := scenario("idle")
+	c.Warmup = time.Second // a frame may be under way when the publisher is told to stop
 	c.Receivers, c.Server, c.Report = 3, lab.Binary(t), filepath.Join(t.TempDir(), "report.html")
 	got := figures(t, c)
 	if got["packets_sent"].(float64) != 0 || got["latency_samples"].(float64) != 0 {
