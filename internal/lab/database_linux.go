@@ -15,12 +15,19 @@ import (
 // coreDatabase is the database of the appliances. initdb creates it, which saves a copy at each start.
 const coreDatabase = "postgres"
 
+const maxConnections = "max_connections=300"
+
 // Database is the lab's PostgreSQL server.
 type Database struct {
+	// Primary is the machine of the first primary. It needs Config.Standby.
+	Primary *Machine
+
 	lab      *Lab
+	hosts    string // as in a URL
 	addr     netip.AddrPort
 	password string
 	server   *pgserver.Server
+	standby  *pgserver.Server // may be nil
 }
 
 func newDatabase(l *Lab) (*Database, error) {
@@ -28,7 +35,12 @@ func newDatabase(l *Lab) (*Database, error) {
 		return nil, fmt.Errorf("PostgreSQL is not installed (apt-get install postgresql): %w", err)
 	}
 	port, err := l.reaper.reservePort()
-	return &Database{lab: l, addr: netip.AddrPortFrom(l.host, port), password: rand.Text()}, err
+	d := &Database{lab: l, addr: netip.AddrPortFrom(l.host, port), password: rand.Text()}
+	d.hosts = d.addr.String()
+	if err == nil && l.cfg.Standby {
+		err = d.addPrimaryMachine()
+	}
+	return d, err
 }
 
 func (d *Database) create(ctx context.Context) (err error) {
@@ -36,8 +48,11 @@ func (d *Database) create(ctx context.Context) (err error) {
 		return err
 	}
 	d.server.Port = int(d.addr.Port())
+	if d.Primary != nil {
+		d.server.Enter = d.Primary.Do
+	}
 	// TCP needs a password, because other users of the machine can reach loopback.
-	const access = "local all all trust\nhost all all all scram-sha-256\n"
+	const access = "local all all trust\nlocal replication all trust\nhost all all all scram-sha-256\n"
 	err = errors.Join(
 		d.lab.reaper.addDirectory(d.server.Dir),
 		os.WriteFile(filepath.Join(d.server.DataDir(), "pg_hba.conf"), []byte(access), 0o600))
@@ -48,6 +63,9 @@ func (d *Database) create(ctx context.Context) (err error) {
 		return err
 	}
 	_, err = d.Query(ctx, "ALTER ROLE postgres PASSWORD '"+d.password+"'")
+	if err == nil && d.Primary != nil {
+		err = d.createStandby(ctx)
+	}
 	return err
 }
 
@@ -55,7 +73,7 @@ func (d *Database) create(ctx context.Context) (err error) {
 func (d *Database) URL() string { return d.formatURL(coreDatabase) }
 
 func (d *Database) formatURL(name string) string {
-	return fmt.Sprintf("postgres://postgres:%s@%s/%s?sslmode=disable", d.password, d.addr, name)
+	return fmt.Sprintf("postgres://postgres:%s@%s/%s?sslmode=disable", d.password, d.hosts, name)
 }
 
 // Create creates a further database and returns its URL.
@@ -69,23 +87,36 @@ func (d *Database) Query(ctx context.Context, statement string) (string, error) 
 	return d.server.Query(ctx, coreDatabase, statement)
 }
 
+// QueryIn is Query in another database.
+func (d *Database) QueryIn(ctx context.Context, database, statement string) (string, error) {
+	return d.server.Query(ctx, database, statement)
+}
+
 // Start starts the server again after Stop.
 func (d *Database) Start() error {
-	return d.server.Start("listen_addresses="+d.addr.Addr().String(), "max_connections=300")
+	return d.server.Start("listen_addresses="+d.addr.Addr().String(), maxConnections)
 }
 
 // Stop shuts the server down, so that connections are closed and refused.
 func (d *Database) Stop() { d.server.Stop() }
 
 // Blackhole makes the server stop responding, without closing connections. Lab.Heal undoes it.
-func (d *Database) Blackhole() error {
+func (d *Database) Blackhole() error { return d.BlackholeFor(d.lab.Nodes...) }
+
+// BlackholeFor is Blackhole for some nodes.
+func (d *Database) BlackholeFor(nodes ...*Node) error {
 	rule := fmt.Sprintf("-A INPUT -p tcp -s %s --sport %d -j DROP", d.addr.Addr(), d.addr.Port())
-	return forEachNode(d.lab.Nodes, func(n *Node) error { return n.Filter(rule) })
+	return forEachNode(nodes, func(n *Node) error { return n.Filter(rule) })
 }
 
-func (d *Database) close() error {
-	if d.server == nil {
-		return nil
+func (d *Database) close() (err error) {
+	for _, server := range []*pgserver.Server{d.server, d.standby} {
+		if server != nil {
+			err = errors.Join(err, server.Close())
+		}
 	}
-	return d.server.Close()
+	if d.Primary != nil {
+		err = errors.Join(err, d.Primary.remove())
+	}
+	return err
 }

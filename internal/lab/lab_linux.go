@@ -30,6 +30,8 @@ type Config struct {
 	Cluster bool
 	// Postgres gives the nodes one PostgreSQL database.
 	Postgres bool
+	// Standby gives that database a machine of its own and a synchronous standby. It needs Namespaces.
+	Standby bool
 	// SharedURL gives the nodes one public URL and certificate, behind a load balancer.
 	SharedURL bool
 	// Port is the port of the shared URL; 0 selects a free one.

@@ -35,7 +35,7 @@ func (m *Machine) remove() error {
 }
 
 // Cut disconnects the machine from everything without notice. Its node's Ctl, Admin and Metrics keep
-// working. Cut followed by Node.Kill is a loss of power: no peer sees a socket close.
+// working.
 func (m *Machine) Cut() error {
 	if m.network == nil {
 		return errNeedsNamespaces

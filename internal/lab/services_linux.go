@@ -28,7 +28,7 @@ func (l *Lab) CreateServiceDatabases(ctx context.Context) (toml string, err erro
 				return "", err
 			}
 		}
-		toml += fmt.Sprintf("%s.database = \"postgres://sotto_%[1]s:%s-%[1]s@%[3]s/sotto_%[1]s?sslmode=disable\"\n", name, d.password, d.addr)
+		toml += fmt.Sprintf("%s.database = \"postgres://sotto_%[1]s:%s-%[1]s@%[3]s/sotto_%[1]s?sslmode=disable\"\n", name, d.password, d.hosts)
 	}
 	return toml, nil
 }

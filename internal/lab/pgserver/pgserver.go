@@ -27,7 +27,10 @@ type Server struct {
 	PID int
 	// Port is the TCP port, which also names the socket; 0 means 5432. Set it before Start.
 	Port int
+	// Enter, if set, runs a function in the network namespace of the server. Set it before Start.
+	Enter func(func())
 
+	follow []string // the settings of a standby
 	cmd    *exec.Cmd
 	gone   chan struct{}
 	output *bytes.Buffer // after gone is closed
@@ -153,8 +156,8 @@ func (s *Server) Standby(name string, settings ...string) (*Server, error) {
 	if err := os.WriteFile(filepath.Join(o.DataDir(), "standby.signal"), nil, 0o644); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	follow := fmt.Sprintf("primary_conninfo=host=%s port=%s user=postgres application_name=%s", s.Dir, s.port(), name)
-	if err := o.Start(append(settings, follow)...); err != nil {
+	o.follow = []string{fmt.Sprintf("primary_conninfo=host=%s port=%s user=postgres application_name=%s", s.Dir, s.port(), name)}
+	if err := o.Start(settings...); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	return o, nil
@@ -171,7 +174,7 @@ const Timeout = 2 * time.Minute
 // Start starts the server, again after Kill or Stop, and waits until it answers.
 func (s *Server) Start(settings ...string) error {
 	args := []string{"-D", s.DataDir(), "-c", "unix_socket_directories=" + s.Dir, "-p", s.port(), "-c", "listen_addresses=", "-c", "max_connections=60", "-c", "shared_buffers=16MB"}
-	for _, v := range settings {
+	for _, v := range slices.Concat(settings, s.follow) {
 		args = append(args, "-c", v)
 	}
 	cmd, err := Command("postgres", args...)
@@ -186,7 +189,12 @@ func (s *Server) Start(settings ...string) error {
 	gone := s.gone
 	go func() { // ends with the server
 		runtime.LockOSThread() // that signal comes when the thread ends which started the server
-		err := cmd.Start()
+		var err error
+		if s.Enter != nil {
+			s.Enter(func() { err = cmd.Start() })
+		} else {
+			err = cmd.Start()
+		}
 		started <- err
 		if err == nil {
 			_ = cmd.Wait() // how it ended is what the test wanted
