@@ -48,7 +48,7 @@ func (s *Store) Versions(ctx context.Context) (map[string]int64, error) {
 
 // Dump hands out every row of every table as of one moment, tables before those that refer to them. Writers are not held up.
 func (s *Store) Dump(ctx context.Context, row func(t Table, values []any) error) error {
-	return s.engine.view(ctx, func(tx *Tx) error { // not tried again: rows have been handed out
+	return s.engine.transact(ctx, &attempt{kind: dumpTx}, func(tx *Tx) error { // not tried again: rows have been handed out
 		names, err := s.tables(tx)
 		if err != nil {
 			return err
@@ -169,7 +169,7 @@ func Load(ctx context.Context, cfg Config, versions map[string]int64, fill func(
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	if err := s.engine.view(ctx, func(tx *Tx) error {
+	if err := s.engine.transact(ctx, &attempt{kind: dumpTx}, func(tx *Tx) error {
 		names, err := s.tables(tx)
 		if err == nil && len(names) > 0 {
 			err = fmt.Errorf("store: database is not empty (found table %s): %w", names[0], fs.ErrExist)
@@ -196,7 +196,7 @@ func Load(ctx context.Context, cfg Config, versions map[string]int64, fill func(
 			}
 		}
 	}
-	return s.engine.update(ctx, func(tx *Tx) error {
+	return s.engine.transact(ctx, &attempt{kind: loadTx}, func(tx *Tx) error {
 		names, err := s.tables(tx)
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ func SQLiteDomains(ctx context.Context, file string) (domains []string, err erro
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	var tables []string
-	err = s.engine.view(ctx, func(tx *Tx) (err error) {
+	err = s.engine.transact(ctx, &attempt{kind: readTx}, func(tx *Tx) (err error) {
 		tables, err = All(tx, Query{text: `SELECT name FROM sqlite_master WHERE type = 'table'`}, nil, func(r Row) (name string, err error) {
 			err = r.Scan(&name)
 			return name, err

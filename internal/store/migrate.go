@@ -38,8 +38,8 @@ func (s *Store) migrate(ctx context.Context) error {
 func (s *Store) provider(d *Domain) (*goose.Provider, error) {
 	db, dialect := s.migrationDB()
 	options := []goose.ProviderOption{goose.WithTableName(d.versions()), goose.WithDisableGlobalRegistry(true)}
-	if e, ok := s.engine.(*postgresEngine); ok && e.pooled != nil { // another node may start at the same time
-		options = append(options, goose.WithSessionLocker(&transactionLocker{cfg: e.pooled}))
+	if e, ok := s.engine.(*postgresEngine); ok && e.connector.pooled { // another node may start at the same time
+		options = append(options, goose.WithSessionLocker(&transactionLocker{cfg: e.connector.cfg.ConnConfig}))
 	} else if ok {
 		l, err := lock.NewPostgresSessionLocker()
 		if err != nil {

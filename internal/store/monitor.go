@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// ErrUnavailable means that a Monitor refused or interrupted a call because the database is down.
-// An interrupted write may have been committed.
+// ErrUnavailable means that a Monitor refused or interrupted a call because the database is down,
+// or that it stayed unreachable or locked for Config.Patience. An interrupted write may
+// have been committed.
 var ErrUnavailable = errors.New("store: the database is unavailable")
 
 const (
@@ -25,6 +26,9 @@ var probe = plain(`SELECT 1`)
 // Monitor gives access to a Store to callers that cannot wait for a database failover. While its
 // probes fail, transactions return ErrUnavailable at once, including those under way.
 type Monitor struct {
+	// Writes is for readiness only, because reads may still work. It needs a task of its own.
+	Writes *WriteProbe
+
 	store *Store
 
 	mu        sync.Mutex
@@ -34,17 +38,19 @@ type Monitor struct {
 
 // NewMonitor returns a Monitor that considers the database available until Run finds otherwise.
 func NewMonitor(s *Store) *Monitor {
-	m := &Monitor{store: s}
+	m := &Monitor{Writes: NewWriteProbe(s), store: s}
 	m.available, m.interrupt = context.WithCancel(context.Background())
 	return m
 }
 
 // Run probes a PostgreSQL database until the context ends. A local file is not probed.
 func (m *Monitor) Run(ctx context.Context) error {
-	if !Remote(m.store.cfg.Database) {
+	postgres, ok := m.store.engine.(*postgresEngine)
+	if !ok {
 		<-ctx.Done()
 		return nil
 	}
+	postgres.openReservedConns(ctx)
 	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
 	for answeredAt := time.Now(); ; {
@@ -73,7 +79,7 @@ func (m *Monitor) probe(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return m.store.engine.view(ctx, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
+	return m.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error { return tx.One(probe, nil, new(int64)) })
 }
 
 // setAvailable reports whether the state has changed.

@@ -16,9 +16,10 @@ var migrations embed.FS
 var own = NewDomain("store", migrations)
 
 var (
-	findKey = own.Query(`SELECT request, response FROM idempotency WHERE scope = ? AND key = ?`)
-	keepKey = own.Query(`INSERT INTO idempotency (scope, key, request, response, at) VALUES (?, ?, ?, ?, ?)`)
-	dropOld = own.Query(`DELETE FROM idempotency WHERE at < ?`)
+	findKey  = own.Query(`SELECT request, response FROM idempotency WHERE scope = ? AND key = ?`)
+	keepKey  = own.Query(`INSERT INTO idempotency (scope, key, request, response, at) VALUES (?, ?, ?, ?, ?)`)
+	touchKey = own.Query(`UPDATE idempotency SET at = at WHERE scope = ? AND key = ?`)
+	dropOld  = own.Query(`DELETE FROM idempotency WHERE at < ?`)
 )
 
 // Key names a request that its sender may repeat.
@@ -58,7 +59,10 @@ func (tx *Tx) Once(k Key, f func(*Tx) ([]byte, error)) (response []byte, repeate
 	case err == nil && string(request) != string(sum[:]):
 		return nil, false, ErrReused
 	case err == nil:
-		return response, true, nil
+		// The first commit may have been abandoned before it reached the standbys. Only a transaction
+		// that writes waits for them.
+		_, err = tx.Exec(touchKey, k.Scope, k.ID)
+		return response, true, err
 	case !errors.Is(err, ErrNone):
 		return nil, false, err
 	}

@@ -9,17 +9,24 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/pressly/goose/v3/lock"
 
+	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/store/pooler"
 )
 
-// adaptToPooler reports whether the database is behind a pooler, and if so stops cfg from naming
-// prepared statements.
-func adaptToPooler(ctx context.Context, cfg *pgx.ConnConfig) (bool, error) {
-	conn, err := pgx.ConnectConfig(ctx, cfg)
+// inspectServer reads the operator's timeouts into cfg. It reports whether the database is behind a
+// pooler, and if so stops cfg from naming prepared statements.
+func inspectServer(ctx context.Context, cfg *pgconfig.Config) (bool, error) {
+	ctx, cancel := context.WithDeadline(ctx, connectDeadline(cfg))
+	defer cancel()
+	conn, err := pgx.ConnectConfig(ctx, cfg.ConnConfig)
 	if err != nil {
 		return false, err
 	}
 	defer func() { _ = conn.Close(ctx) }() // the socket is closed in any case
+	if err := cfg.ReadOverrides(ctx, conn); err != nil {
+		return false, err
+	}
 	pooled, err := pooler.Detect(ctx, conn)
 	if err == nil && pooled && cfg.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
 		cfg.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
@@ -30,8 +37,9 @@ func adaptToPooler(ctx context.Context, cfg *pgx.ConnConfig) (bool, error) {
 // transactionLocker takes goose's migration lock in a transaction on a connection of its own, which
 // a pooler keeps on one server connection. It excludes goose's session lock as well.
 type transactionLocker struct {
-	cfg  *pgx.ConnConfig
-	conn *pgx.Conn
+	cfg    *pgx.ConnConfig
+	conn   *pgx.Conn
+	holder *run.Group
 }
 
 // SessionLock polls, so that waiting processes leave the pool to the one that migrates.
@@ -41,10 +49,12 @@ func (l *transactionLocker) SessionLock(ctx context.Context, _ *sql.Conn) (err e
 	}
 	for {
 		locked := false
-		if _, err = l.conn.Exec(ctx, `BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0`); err == nil {
+		if _, err = l.conn.Exec(ctx, `BEGIN; SET LOCAL idle_in_transaction_session_timeout = '30s'`); err == nil {
 			err = l.conn.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock($1)`, lock.DefaultLockID).Scan(&locked)
 		}
 		if locked {
+			l.holder = run.NewGroup(ctx)
+			l.holder.Go("migration lock", func(ctx context.Context) error { return pooler.HoldTransaction(ctx, l.conn) })
 			return nil
 		}
 		if err == nil {
@@ -62,6 +72,9 @@ func (l *transactionLocker) SessionLock(ctx context.Context, _ *sql.Conn) (err e
 
 // SessionUnlock implements lock.SessionLocker.
 func (l *transactionLocker) SessionUnlock(ctx context.Context, _ *sql.Conn) error {
-	_, err := l.conn.Exec(ctx, `ROLLBACK`)
+	err := l.holder.Stop()
+	if err == nil {
+		_, err = l.conn.Exec(ctx, `ROLLBACK`)
+	}
 	return errors.Join(err, l.conn.Close(ctx))
 }

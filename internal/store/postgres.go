@@ -16,57 +16,56 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
 // oldest is the oldest PostgreSQL that is tested.
 const oldest = 150000
 
+// reservedConnections are opened on demand for probes, so that a busy pool does not look like an outage.
+const reservedConnections = 2
+
 // postgresEngine is a pool of connections to whichever node takes writes.
 type postgresEngine struct {
-	counts *counters
-	db     *sql.DB
-	pooled *pgx.ConnConfig // nil: the connections are direct
-	closed atomic.Bool
+	counts    *counters
+	connector *connector
+	db        *sql.DB
+	reserved  *sql.DB
+	// lockWaiters is a semaphore for the attempts that follow a lock timeout. It keeps the writers
+	// of one blocked row from occupying the pool.
+	lockWaiters chan struct{}
+	closed      atomic.Bool
 }
 
 func openPostgres(ctx context.Context, s *Store) (*postgresEngine, error) {
-	cfg, err := pgx.ParseConfig(s.cfg.Database)
+	cfg, err := pgconfig.Parse(s.cfg.Database, "sotto")
 	if err != nil {
-		return nil, err // pgx keeps the password out of it
+		return nil, err
 	}
-	if host := unprotected(cfg, s.cfg.Database); host != "" {
+	if host := unprotected(cfg.ConnConfig, s.cfg.Database); host != "" {
 		return nil, fmt.Errorf("connection string for PostgreSQL on %s has no sslmode: use sslmode=verify-full, or sslmode=disable on a trusted network", host)
 	}
-	if cfg.ValidateConnect == nil {
-		cfg.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
-	}
-	if cfg.ConnectTimeout == 0 {
-		cfg.ConnectTimeout = 3 * time.Second // for each host: the next one may answer
-	}
-	if cfg.RuntimeParams["application_name"] == "" {
-		cfg.RuntimeParams["application_name"] = "sotto"
-	}
-	// A node that dies without a word should be noticed before a caller loses patience.
-	dialer := &net.Dialer{Timeout: cfg.ConnectTimeout, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3}}
-	cfg.DialFunc = dialer.DialContext
 	cfg.OnNotice = notReplicated
-	e := &postgresEngine{counts: &s.counts}
+	e := &postgresEngine{counts: &s.counts, lockWaiters: make(chan struct{}, max(1, s.cfg.Connections/4))}
 	s.engine = e
 	if err := s.retry(ctx, func() error {
-		pooled, err := adaptToPooler(ctx, cfg)
-		if err == nil && pooled {
-			e.pooled = cfg
+		pooled, err := inspectServer(ctx, cfg)
+		if err == nil {
+			e.connector = newConnector(cfg, pooled)
+		} else if ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded) {
+			return fmt.Errorf("%w: %w", errNoResponse, err)
 		}
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	e.db = stdlib.OpenDB(*cfg)
+	e.db, e.reserved = sql.OpenDB(e.connector), sql.OpenDB(e.connector)
+	e.reserved.SetMaxOpenConns(reservedConnections)
 	e.db.SetMaxOpenConns(s.cfg.Connections)
 	e.db.SetMaxIdleConns(s.cfg.Connections)
 	e.db.SetConnMaxLifetime(time.Hour)
-	if err := s.retry(ctx, func() error { return e.durable(ctx) }); err != nil {
+	if err := s.retryTransaction(ctx, readTx, checkDurability); err != nil {
 		return nil, errors.Join(err, e.close())
 	}
 	return e, nil
@@ -88,11 +87,11 @@ func unprotected(cfg *pgx.ConnConfig, address string) string {
 	return ""
 }
 
-// durable refuses a server that acknowledges what it may lose.
-func (e *postgresEngine) durable(ctx context.Context) error {
+// checkDurability refuses a server that may lose acknowledged commits.
+func checkDurability(tx *Tx) error {
 	var version int
 	var fsync, commit string
-	if err := e.db.QueryRowContext(ctx, `SELECT current_setting('server_version_num')::int, current_setting('fsync'), current_setting('synchronous_commit')`).Scan(&version, &fsync, &commit); err != nil {
+	if err := tx.One(plain(`SELECT current_setting('server_version_num')::int, current_setting('fsync'), current_setting('synchronous_commit')`), nil, &version, &fsync, &commit); err != nil {
 		return err
 	}
 	switch {
@@ -114,30 +113,88 @@ func notReplicated(c *pgconn.PgConn, n *pgconn.Notice) {
 	}
 }
 
-func (e *postgresEngine) update(ctx context.Context, f func(*Tx) error) error {
-	return e.transaction(ctx, &sql.TxOptions{Isolation: sql.LevelSerializable}, f)
-}
-
-func (e *postgresEngine) view(ctx context.Context, f func(*Tx) error) error {
-	return e.transaction(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}, f)
-}
-
-func (e *postgresEngine) transaction(ctx context.Context, o *sql.TxOptions, f func(*Tx) error) (err error) {
+func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) error) error {
 	if e.closed.Load() {
 		return ErrClosed
 	}
-	conn, err := e.db.Conn(ctx)
-	if err != nil {
-		return lost{err}
+	if a.blocked {
+		select {
+		case e.lockWaiters <- struct{}{}:
+			defer func() { <-e.lockWaiters }()
+		case <-time.After(checkInterval):
+			return errBlocked
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
-	defer func() { _ = conn.Close() }() // gives it back; that it is broken has been said by then
-	tx, err := conn.BeginTx(ctx, o)
+	conn, err := e.acquireConn(ctx, a.kind)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }() // returns it to the pool
+	ctx, stop := a.watch(ctx, e.reserved)
+	defer stop()
+	err = e.runTransaction(ctx, conn, a, f)
+	if err == nil || !errors.Is(context.Cause(ctx), errNoResponse) {
+		return err
+	}
+	e.closeIdleConns()
+	if errors.Is(err, ErrUnknown) {
+		return fmt.Errorf("%w (%w)", ErrUnknown, errNoResponse)
+	}
+	return errNoResponse
+}
+
+// connectDeadline bounds the wait for a connection. It leaves time to try every host.
+func connectDeadline(cfg *pgconfig.Config) time.Time {
+	return time.Now().Add(2*checkInterval + cfg.ConnectTimeout*time.Duration(1+len(cfg.Fallbacks)))
+}
+
+func (e *postgresEngine) acquireConn(ctx context.Context, kind txKind) (*sql.Conn, error) {
+	pool := e.db
+	if kind == probeTx {
+		pool = e.reserved
+	}
+	bounded, cancel := context.WithDeadline(ctx, connectDeadline(e.connector.cfg))
+	defer cancel()
+	conn, err := pool.Conn(bounded)
+	switch {
+	case err == nil:
+		return conn, nil
+	case ctx.Err() == nil && bounded.Err() != nil:
+		e.closeIdleConns()
+		return nil, fmt.Errorf("%w, or all connections are busy", errNoResponse)
+	}
+	return nil, lost{err}
+}
+
+// openReservedConns fills the reserved pool. On an overloaded machine, authentication alone can take
+// longer than a Monitor allows for a probe.
+func (e *postgresEngine) openReservedConns(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
+	defer cancel()
+	for range reservedConnections {
+		if conn, err := e.reserved.Conn(ctx); err == nil { // the probes report a failure
+			defer conn.Close() // held until all are open
+		}
+	}
+}
+
+// closeIdleConns saves the next attempts a timeout on each connection to a silent server.
+func (e *postgresEngine) closeIdleConns() {
+	e.db.SetMaxIdleConns(0)
+	e.db.SetMaxIdleConns(e.db.Stats().MaxOpenConnections)
+}
+
+func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *attempt, f func(*Tx) error) error {
+	tx, err := conn.BeginTx(ctx, nil)
 	if err != nil {
 		return lost{err}
 	}
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing; what f left undone ends with it, or with the connection
-	if err := f(&Tx{ctx: ctx, on: numbered{tx}, verdict: e.verdict}); err != nil {
-		if pg := (*pgconn.PgError)(nil); o.ReadOnly && errors.As(err, &pg) && pg.Code == readOnly {
+	on := &postgresStatements{tx: tx, attempt: a, cfg: e.connector.cfg, began: time.Now()}
+	if err := f(&Tx{ctx: ctx, on: on, verdict: e.verdict}); err != nil {
+		if pg := (*pgconn.PgError)(nil); a.kind.isReadOnly() && errors.As(err, &pg) && pg.Code == readOnly {
 			return fmt.Errorf("store: write in a read-only transaction: %s", pg.Message) // and no sign of a failover
 		}
 		return err
@@ -146,17 +203,19 @@ func (e *postgresEngine) transaction(ctx context.Context, o *sql.TxOptions, f fu
 		return err
 	}
 	if err := tx.Commit(); err != nil {
-		if o.ReadOnly || refused(err) {
+		if a.kind.isReadOnly() || refused(err) {
 			return err
 		}
 		return fmt.Errorf("%w (%w)", ErrUnknown, err)
 	}
-	if o.ReadOnly {
+	if a.kind.isReadOnly() {
 		return nil
 	}
-	e.counts.commits.Add(1)
+	if a.kind != probeTx {
+		e.counts.commits.Add(1)
+	}
 	return conn.Raw(func(dc any) error {
-		data := dc.(*stdlib.Conn).Conn().PgConn().CustomData()
+		data := dc.(postgresConn).Conn.Conn().PgConn().CustomData()
 		if data[unreplicated] != nil {
 			delete(data, unreplicated)
 			return fmt.Errorf("%w (committed on one node, but the wait for its standbys was cancelled)", ErrUnknown)
@@ -165,11 +224,11 @@ func (e *postgresEngine) transaction(ctx context.Context, o *sql.TxOptions, f fu
 	})
 }
 
-// refused says whether the server itself said, in so many words, that a commit was not done. FATAL is no such word: the server
-// may have committed and not have heard from its standbys.
+// refused reports whether the server has stated that it did not commit. Most FATAL errors leave that
+// open: the server may have committed without hearing from its standbys.
 func refused(err error) bool {
 	var pg *pgconn.PgError
-	return errors.As(err, &pg) && pg.SeverityUnlocalized == "ERROR" || errors.Is(err, pgx.ErrTxCommitRollback)
+	return errors.As(err, &pg) && (pg.SeverityUnlocalized == "ERROR" || pg.Code == idleTimedOut) || errors.Is(err, pgx.ErrTxCommitRollback)
 }
 
 // lost is an error from before the first statement.
@@ -177,23 +236,23 @@ type lost struct{ error }
 
 func (l lost) Unwrap() error { return l.error }
 
-// numbered runs statements with numbered arguments.
-type numbered struct{ tx *sql.Tx }
-
-func (n numbered) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {
-	return n.tx.ExecContext(ctx, q.numbered, args...)
-}
-
-func (n numbered) query(ctx context.Context, q Query, args []any) (*sql.Rows, error) {
-	return n.tx.QueryContext(ctx, q.numbered, args...)
-}
-
-// readOnly is the code of a write where none is taken.
-const readOnly = "25006"
+// SQLSTATE codes.
+const (
+	readOnly     = "25006" // read_only_sql_transaction
+	idleTimedOut = "25P03" // idle_in_transaction_session_timeout
+)
 
 // verdict goes by the codes of PostgreSQL, appendix A of its manual.
 func (e *postgresEngine) verdict(err error) verdict {
-	if errors.Is(err, ErrUnknown) || errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*pgconn.ConnectError)) {
+	switch {
+	case errors.Is(err, ErrUnknown):
+		return final
+	case errors.Is(err, errNoResponse):
+		return unreachable
+	case errors.Is(err, errBlocked):
+		return blocked
+	}
+	if errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*pgconn.ConnectError)) {
 		return final
 	}
 	var pg *pgconn.PgError
@@ -201,7 +260,14 @@ func (e *postgresEngine) verdict(err error) verdict {
 		switch pg.Code {
 		case "40001", "40P01": // serialization failure, deadlock
 			return conflict
+		case "55P03": // lock timeout
+			return blocked
+		case "57014": // a lock timeout that fires as the lock is granted can be reported as a cancellation
+			if !strings.Contains(pg.Message, "statement timeout") {
+				return blocked
+			}
 		case readOnly, // the node has become a standby
+			idleTimedOut,
 			"57P01", "57P02", "57P03", // shutting down, crashed, starting
 			"53300": // too many connections
 			return unreachable
@@ -222,5 +288,5 @@ func (e *postgresEngine) verdict(err error) verdict {
 
 func (e *postgresEngine) close() error {
 	e.closed.Store(true)
-	return e.db.Close()
+	return errors.Join(e.db.Close(), e.reserved.Close())
 }

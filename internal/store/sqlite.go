@@ -325,3 +325,10 @@ func (e *sqliteEngine) close() error {
 	}
 	return errors.Join(append(errs, e.writer.Close())...)
 }
+
+func (e *sqliteEngine) transact(ctx context.Context, a *attempt, f func(*Tx) error) error {
+	if a.kind.isReadOnly() {
+		return e.view(ctx, f)
+	}
+	return e.update(ctx, f)
+}

@@ -9,6 +9,7 @@
 //   - A write that Update has acknowledged is on disk, including on synchronous standbys.
 //   - Transactions are serializable on both engines.
 //   - Conflicts and failovers are retried for a bounded time, and then reported.
+//   - A lost client or server is detected by the other side (docs/backup.md#timeouts).
 //   - A commit whose outcome cannot be determined returns ErrUnknown, never success.
 //   - A database written by a newer version is not modified.
 //
@@ -59,8 +60,7 @@ type Config struct {
 
 // engine is one of the two databases.
 type engine interface {
-	update(ctx context.Context, f func(*Tx) error) error
-	view(ctx context.Context, f func(*Tx) error) error
+	transact(ctx context.Context, a *attempt, f func(*Tx) error) error
 	// verdict says what an error means.
 	verdict(err error) verdict
 	close() error
@@ -71,6 +71,7 @@ type verdict int
 const (
 	final       verdict = iota // somebody has to know of it
 	conflict                   // nothing was written; another one was in the way
+	blocked                    // nothing was written; a lock was not granted in time
 	unreachable                // nothing was written; the database is away
 )
 
@@ -139,7 +140,7 @@ func Remote(database string) bool {
 func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
 	_, span := tracing.Start(ctx, "database update")
 	defer span.End()
-	err := s.retry(ctx, func() error { return s.engine.update(ctx, f) })
+	err := s.retryTransaction(ctx, writeTx, f)
 	switch {
 	case err == nil:
 		s.counts.updates.Add(1)
@@ -153,7 +154,21 @@ func (s *Store) Update(ctx context.Context, f func(*Tx) error) error {
 func (s *Store) View(ctx context.Context, f func(*Tx) error) error {
 	_, span := tracing.Start(ctx, "database view")
 	defer span.End()
-	return s.retry(ctx, func() error { return s.engine.view(ctx, f) })
+	return s.retryTransaction(ctx, readTx, f)
+}
+
+// retryTransaction adapts the timeouts of each attempt to the failure of the previous one.
+func (s *Store) retryTransaction(ctx context.Context, kind txKind, f func(*Tx) error) error {
+	a := &attempt{kind: kind}
+	return s.retry(ctx, func() error {
+		began := time.Now()
+		err := s.engine.transact(ctx, a, f)
+		if err != nil {
+			v := s.engine.verdict(err)
+			a = &attempt{kind: kind, blocked: v == blocked, slow: a.slow || v == unreachable && a.backend.Load() != 0 && time.Since(began) >= idleTimeout}
+		}
+		return err
+	})
 }
 
 // retry repeats what failed without a trace, and says how long it tried.
@@ -170,10 +185,11 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 			return nil
 		}
 		backoff.Longest = 50 * time.Millisecond
-		switch s.engine.verdict(err) {
+		v := s.engine.verdict(err)
+		switch v {
 		case final:
 			return err
-		case conflict: // how often says nothing: the slower the disk, the more of the others come in between
+		case conflict, blocked: // how often says nothing: the slower the disk, the more of the others come in between
 			s.counts.conflicts.Add(1)
 		case unreachable:
 			s.counts.waits.Add(1)
@@ -183,11 +199,19 @@ func (s *Store) retry(ctx context.Context, try func() error) error {
 			waited, backoff.Longest = true, 500*time.Millisecond
 		}
 		if time.Since(begin) >= s.cfg.Patience || ctx.Err() != nil {
+			if v != conflict && ctx.Err() == nil {
+				err = unavailableError{err}
+			}
 			return fmt.Errorf("store: gave up after %d attempts in %v: %w", attempt, time.Since(begin).Round(time.Millisecond), errors.Join(ctx.Err(), err))
 		}
 		backoff.Wait(ctx, 0) // if the context ends, the next attempt reports it
 	}
 }
+
+// unavailableError matches ErrUnavailable and keeps the text of its cause.
+type unavailableError struct{ error }
+
+func (u unavailableError) Unwrap() []error { return []error{ErrUnavailable, u.error} }
 
 // Stats returns what was counted.
 func (s *Store) Stats() Stats {

@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/sotto-edge/sotto/internal/run"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 	"github.com/sotto-edge/sotto/internal/store/pooler"
 )
 
@@ -40,6 +40,7 @@ type Claim struct {
 	database string
 	key      int32
 	conn     *pgx.Conn
+	pooled   bool // conn leads to a pooler
 	id       atomic.Pointer[string]
 }
 
@@ -77,10 +78,12 @@ func (c *Claim) Acquire(ctx context.Context) error {
 // only logged then, because stopping would end meetings.
 func (c *Claim) Hold(ctx context.Context, log *slog.Logger) {
 	for reported := false; ; {
-		if c.conn != nil {
+		if c.conn != nil && c.pooled {
+			_ = pooler.HoldTransaction(ctx, c.conn) // the claim is taken again below
+		} else if c.conn != nil {
 			_, _ = c.conn.WaitForNotification(ctx) // none is sent; returns when the connection ends
-			c.Release()
 		}
+		c.Release()
 		if !run.Sleep(ctx, retryInterval) {
 			return
 		}
@@ -103,7 +106,7 @@ func (c *Claim) Release() {
 func (c *Claim) lock(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	conn, err := connect(ctx, c.database)
+	conn, cfg, err := connect(ctx, c.database)
 	if err != nil {
 		return err
 	}
@@ -120,8 +123,10 @@ func (c *Claim) lock(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	// The keepalives release the lock of a lost host within about 11 seconds.
-	statements := `SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; SET idle_session_timeout = 0;
+	if err := cfg.ReadOverrides(ctx, conn); err != nil {
+		return err
+	}
+	statements := cfg.FormatSession() + `SET idle_session_timeout = 0;
 		SELECT pg_advisory_lock_shared($1::int, $2::int)`
 	if pooled { // only an open transaction keeps its server connection; this one has no snapshot that could delay vacuum
 		statements = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = 0;
@@ -147,7 +152,7 @@ func (c *Claim) lock(ctx context.Context) (err error) {
 	case others > 0:
 		return ErrInUse
 	}
-	c.conn = conn
+	c.conn, c.pooled = conn, pooled
 	c.id.Store(&id)
 	return nil
 }
@@ -157,7 +162,7 @@ func (c *Claim) lock(ctx context.Context) (err error) {
 func Identify(ctx context.Context, database string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	conn, err := connect(ctx, database)
+	conn, _, err := connect(ctx, database)
 	if err != nil {
 		return "", err
 	}
@@ -174,24 +179,14 @@ func readID(ctx context.Context, conn *pgx.Conn) (id string, err error) {
 	return id, err
 }
 
-func connect(ctx context.Context, database string) (*pgx.Conn, error) {
-	cfg, err := pgx.ParseConfig(database)
+func connect(ctx context.Context, database string) (*pgx.Conn, *pgconfig.Config, error) {
+	cfg, err := pgconfig.Parse(database, "sotto claim")
 	if err != nil {
-		return nil, err
-	}
-	if cfg.ValidateConnect == nil {
-		cfg.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
-	}
-	if cfg.ConnectTimeout == 0 {
-		cfg.ConnectTimeout = 3 * time.Second // for each host
-	}
-	if cfg.RuntimeParams["application_name"] == "" {
-		cfg.RuntimeParams["application_name"] = "sotto claim"
+		return nil, nil, err
 	}
 	cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // works through a pooler
-	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3}
-	cfg.DialFunc = (&net.Dialer{Timeout: cfg.ConnectTimeout, KeepAliveConfig: keepAlive}).DialContext
-	return pgx.ConnectConfig(ctx, cfg)
+	conn, err := pgx.ConnectConfig(ctx, cfg.ConnConfig)
+	return conn, cfg, err
 }
 
 func closeConn(conn *pgx.Conn) {

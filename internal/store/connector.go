@@ -1,0 +1,130 @@
+package store
+
+import (
+	"context"
+	"database/sql/driver"
+	"errors"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
+)
+
+// connector opens PostgreSQL connections. It starts with the host that accepted the last one, so
+// that a lost host at the head of the list does not delay every connection.
+type connector struct {
+	cfg       *pgconfig.Config
+	pooled    bool
+	hosts     []driver.Connector
+	preferred atomic.Int64 // index into hosts
+}
+
+func newConnector(cfg *pgconfig.Config, pooled bool) *connector {
+	first := cfg.Copy()
+	first.Fallbacks = nil
+	hosts := []*pgx.ConnConfig{first}
+	for _, f := range cfg.Fallbacks {
+		if last := hosts[len(hosts)-1]; last.Host == f.Host && last.Port == f.Port { // with or without TLS
+			last.Fallbacks = append(last.Fallbacks, f)
+			continue
+		}
+		host := cfg.Copy()
+		host.Host, host.Port, host.TLSConfig, host.Fallbacks = f.Host, f.Port, f.TLSConfig, nil
+		hosts = append(hosts, host)
+	}
+	c := &connector{cfg: cfg, pooled: pooled}
+	for _, host := range hosts {
+		if !pooled {
+			host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+				return conn.Exec(ctx, cfg.FormatSession()).Close()
+			}
+		}
+		c.hosts = append(c.hosts, stdlib.GetConnector(*host))
+	}
+	return c
+}
+
+// Connect implements driver.Connector.
+func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	var errs []error
+	first, count := c.preferred.Load(), int64(len(c.hosts))
+	for i := range count {
+		index := (first + i) % count
+		conn, err := c.hosts[index].Connect(ctx)
+		if err == nil {
+			c.preferred.Store(index)
+			return postgresConn{conn.(*stdlib.Conn), c}, nil
+		}
+		if !errors.Is(ctx.Err(), context.Canceled) { // callers with short deadlines must reach the next host too
+			c.preferred.CompareAndSwap(index, (index+1)%count)
+		}
+		if errs = append(errs, err); ctx.Err() != nil {
+			break
+		}
+	}
+	return nil, errors.Join(errs...)
+}
+
+// Driver implements driver.Connector.
+func (c *connector) Driver() driver.Driver { return c.hosts[0].Driver() }
+
+// postgresConn sets a transaction's timeouts in the round trip that begins it. Unlike session
+// settings, they also hold behind a pooler.
+type postgresConn struct {
+	*stdlib.Conn
+	connector *connector
+}
+
+// BeginTx implements driver.ConnBeginTx. It takes its options from the context's attempt. Only
+// migrations have none.
+func (c postgresConn) BeginTx(ctx context.Context, _ driver.TxOptions) (driver.Tx, error) {
+	a, ok := ctx.Value(attemptKey{}).(*attempt)
+	if !ok {
+		a = &attempt{kind: migrationTx}
+	}
+	conn, begin := c.Conn.Conn().PgConn(), a.formatBegin(c.connector.cfg)
+	if conn.IsClosed() {
+		return nil, driver.ErrBadConn
+	}
+	if c.connector.pooled {
+		begin += `SELECT pg_backend_pid()`
+	}
+	results, err := conn.Exec(ctx, begin).ReadAll()
+	backend := int64(conn.PID())
+	if err == nil && c.connector.pooled {
+		backend, err = strconv.ParseInt(string(results[len(results)-1].Rows[0][0]), 10, 64)
+	}
+	if err != nil {
+		_ = c.Close() // it may be in a failed transaction
+		return nil, err
+	}
+	a.backend.Store(backend)
+	return postgresTx{ctx, c.Conn}, nil
+}
+
+// postgresTx is an open transaction of a postgresConn.
+type postgresTx struct {
+	ctx  context.Context
+	conn *stdlib.Conn
+}
+
+// Commit implements driver.Tx.
+func (tx postgresTx) Commit() error { return tx.end("COMMIT") }
+
+// Rollback implements driver.Tx.
+func (tx postgresTx) Rollback() error { return tx.end("ROLLBACK") }
+
+func (tx postgresTx) end(command string) error {
+	tag, err := tx.conn.Conn().Exec(tx.ctx, command)
+	if err != nil && tx.conn.Conn().PgConn().TxStatus() != 'I' {
+		_ = tx.conn.Close() // releases the locks
+	}
+	if err == nil && tag.String() != command {
+		return pgx.ErrTxCommitRollback
+	}
+	return err
+}
