@@ -210,7 +210,11 @@ func (f *Follower) WatchPolicies() (map[string]Policy, <-chan struct{}) {
 	}
 }
 
-// Ready returns nil while the line is up.
+// ErrUnreachable means that a Follower has lost its identity service. Other processes match its text
+// in readiness responses.
+var ErrUnreachable = errors.New("issuer: identity service unreachable")
+
+// Ready returns nil while the identity service responds.
 func (f *Follower) Ready() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -218,7 +222,7 @@ func (f *Follower) Ready() error {
 	case f.heard.IsZero():
 		return errors.New("issuer: identity service not reached yet: sign-in is unavailable")
 	case f.cfg.Now().Sub(f.heard) > wait+patience:
-		return fmt.Errorf("issuer: identity service unreachable since %s: signed-out devices keep access until their tokens expire", f.heard.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w since %s: signed-out devices keep access until their tokens expire", ErrUnreachable, f.heard.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

@@ -79,14 +79,10 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 		a.role = enrollment.FirstNode
 	}
 	if a.identity != nil {
-		a.identity.JoinCluster(peers)
+		a.identity.JoinCluster(peers, a.services.NewProbe("identity"))
 	}
 	if a.kms != nil {
-		var sealed func(context.Context) bool
-		if probe := a.services.NewProbe("kms"); probe != nil {
-			sealed = member.IsSealed(probe)
-		}
-		peers.ShareChannel(a.kms, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), sealed)
+		peers.ShareChannel(a.kms, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), a.services.NewProbe("kms"))
 	}
 	a.add(peers.Parts)
 	return nil

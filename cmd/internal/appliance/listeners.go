@@ -76,6 +76,7 @@ func (a *appliance) openListeners(context.Context) error {
 		a.group.Go("minimum encryption", func(ctx context.Context) error { return a.identity.Accounts.EnforceMinimums(ctx, a.meetings.Service) })
 	}
 	a.group.Go("database monitor", a.core.database.Run)
+	a.group.Go("write probe", a.core.database.Writes.Run)
 	a.group.Go("https certificate", a.https.cert.Watch)
 	a.group.Go("reload", run.OnHangup(a.reload))
 	if a.opts.CPUProfile != "" {

@@ -144,13 +144,17 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		return err
 	}
 	group.Go("identity", known.Keeping(certs, identities, channelServer.SetIdentities, log))
+	var ready func() error // nil: the service checks its SQLite file itself
 	if store.Remote(c.Database) {
+		writes := store.NewWriteProbe(database)
+		group.Go("write probe", writes.Run)
+		ready = writes.Ready
 		group.Go("shared state", sharedstate.NewPurgeJob(database, log).Run)
 	}
 	if err := c.Backups.Start(group, backups.TargetOf(service.IdentityData(c.Data, c.Database)), c.Version, log); err != nil {
 		return err
 	}
-	return c.acceptClients(p, svc, channelServer, claim)
+	return c.acceptClients(p, svc, channelServer, claim, ready)
 }
 
 // kmsRoots returns the trust roots of an organisation's KMS. It reads the file on every call,
@@ -164,7 +168,7 @@ func (c Config) kmsRoots(domain string) [][]byte {
 }
 
 // acceptClients opens the sockets and the relay connection, and prints the banner.
-func (c Config) acceptClients(p *service.Process, svc *identity.Service, channelServer *sealed.Server, claim string) error {
+func (c Config) acceptClients(p *service.Process, svc *identity.Service, channelServer *sealed.Server, claim string, ready func() error) error {
 	group, log := p.Group, p.Log
 	if err := errors.Join(os.MkdirAll(c.SocketDir, 0o755), os.Chmod(c.SocketDir, 0o755)); err != nil {
 		return err
@@ -176,7 +180,7 @@ func (c Config) acceptClients(p *service.Process, svc *identity.Service, channel
 	if err := os.Chmod(public, 0o666); err != nil { // every request authenticates itself
 		return err
 	}
-	if err := p.ServeStatus(nil, svc.Operator()); err != nil {
+	if err := p.ServeStatus(ready, svc.Operator()); err != nil {
 		return err
 	}
 	serve := func(ctx context.Context, conn link.Conn) { channelServer.Serve(ctx, conn) }

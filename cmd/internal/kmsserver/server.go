@@ -132,7 +132,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 	if err != nil {
 		return err
 	}
-	ready := func() error { return errors.Join(keys.Ready(), users.Ready()) }
+	writes := store.NewWriteProbe(database)
+	group.Go("write probe", writes.Run)
+	ready := func() error { return errors.Join(writes.Ready(), keys.Ready(), users.Ready()) }
 	var peerRoots *x509.CertPool
 	if c.PeerRoots != "" {
 		if peerRoots, err = certfile.LoadPeerPool(c.PeerRoots); err != nil {

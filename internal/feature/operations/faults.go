@@ -28,6 +28,11 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer", Remedy: databaseRemedy,
 		})
+	} else if cfg.Database.Writes.Ready() != nil {
+		faults = append(faults, health.Fault{
+			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not commit writes",
+			Remedy: "check PostgreSQL's synchronous standbys (pg_stat_replication) and its disk",
+		})
 	}
 	if fault := (DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}).checkLoss(); fault != nil {
 		faults = append(faults, *fault)

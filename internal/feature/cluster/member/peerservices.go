@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,12 +19,10 @@ import (
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
-	"github.com/sotto-edge/sotto/kms/seal"
 )
 
 const (
 	peerServiceTimeout = 3 * time.Second // to reach the service of one other node
-	probeTimeout       = 2 * time.Second // for the readiness of the local KMS
 	maxServicePeers    = 8               // tried for one connection or request
 	// replayCacheTimeout is how long a signed-in user's request waits for the database before the node
 	// asks for a DPoP nonce instead.
@@ -36,8 +33,8 @@ const (
 )
 
 // PeerServices lets a node use the KMS and the identity service of other nodes while its own are
-// unavailable: not joined yet, restarting or sealed. Without it, such a node would not know the
-// organization's policy. Clients' channels stay encrypted end to end.
+// unavailable: not joined yet, restarting, stuck or sealed. Without it, such a node would not know
+// the organization's policy. Clients' channels stay encrypted end to end.
 type PeerServices struct {
 	component.Parts
 	// Replays makes a DPoP proof valid on one node only.
@@ -81,27 +78,36 @@ func (p *PeerServices) listPeers() []node.Info {
 type forwardedKey struct{}
 
 // ShareChannel extends a relay to the other nodes in both directions. local connects to this node's
-// service and may be nil; degraded, if set, reports whether another node's service is preferable.
-func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, local relay.Dial, degraded func(context.Context) bool) {
-	protocol := "sotto-" + service + "/1"
+// service and probe checks it; both are nil if the service is remote.
+func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, local relay.Dial, probe *supervisor.Probe) *LocalService {
+	protocol, own := "sotto-"+service+"/1", newLocalService(probe)
+	if local != nil && probe != nil {
+		p.AddTask(service+" readiness", func(ctx context.Context) error {
+			return own.watch(ctx, func(ctx context.Context) bool {
+				conn := p.dialAnyPeer(ctx, protocol)
+				if conn != nil {
+					_ = conn.Close() // it was only a check
+				}
+				return conn != nil
+			})
+		})
+	}
 	r.Beside(domain, func(ctx context.Context) (link.Conn, error) {
 		unavailable := fmt.Errorf("no node has a usable %s service", service)
-		avoided := degraded != nil && degraded(ctx)
+		avoided := local != nil && own.isDegraded(ctx)
 		if local != nil && !avoided {
-			if conn, err := local(ctx); err == nil {
+			if conn, err := own.trackChannel(local(ctx)); err == nil {
 				return conn, nil
 			}
 		}
 		if ctx.Value(forwardedKey{}) != nil {
 			return nil, unavailable
 		}
-		for _, peer := range p.listPeers() {
-			if conn, err := p.dialChannel(ctx, peer.ID, protocol); err == nil {
-				return conn, nil
-			}
+		if conn := p.dialAnyPeer(ctx, protocol); conn != nil {
+			return conn, nil
 		}
 		if avoided {
-			return local(ctx) // it tells the client what is wrong
+			return own.trackChannel(local(ctx)) // it tells the client what is wrong
 		}
 		return nil, unavailable
 	})
@@ -118,6 +124,17 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 			channels.Go(func() { serveChannel(ctx, conn, r, domain) })
 		}
 	})
+	return own
+}
+
+// dialAnyPeer returns a channel to the service of some other node, or nil.
+func (p *PeerServices) dialAnyPeer(ctx context.Context, protocol string) link.Conn {
+	for _, peer := range p.listPeers() {
+		if conn, err := p.dialChannel(ctx, peer.ID, protocol); err == nil {
+			return conn
+		}
+	}
+	return nil
 }
 
 // dialChannel connects to another node's service. That node confirms with an empty frame.
@@ -148,27 +165,17 @@ func serveChannel(ctx context.Context, conn net.Conn, r *relay.Relay, domain str
 	}
 }
 
-// IsSealed returns a function that reports whether a KMS is sealed.
-func IsSealed(probe *supervisor.Probe) func(context.Context) bool {
-	return func(ctx context.Context) bool {
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-		defer cancel()
-		err := probe.Check(ctx)
-		return err != nil && strings.Contains(err.Error(), seal.ErrSealed.Error())
-	}
-}
-
 // ShareIdentityDocuments serves public documents of this node's identity service to the other nodes:
 // its trust roots, signing keys, policies and revocations, by path.
-func (p *PeerServices) ShareIdentityDocuments(documents map[string]http.Handler) {
+func (p *PeerServices) ShareIdentityDocuments(own *LocalService, documents map[string]http.Handler) {
 	for path, h := range documents {
-		p.links.Handle("GET "+peerIdentityPrefix+path, http.StripPrefix(peerIdentityPrefix, h))
+		p.links.Handle("GET "+peerIdentityPrefix+path, http.StripPrefix(peerIdentityPrefix, own.guardHandler(h)))
 	}
 }
 
-// AddFallback returns a transport that asks the other nodes if local cannot be reached.
-func (p *PeerServices) AddFallback(local http.RoundTripper) http.RoundTripper {
-	return fallbackTransport{local, p}
+// AddFallback returns a transport that asks the other nodes if local is stuck or cannot be reached.
+func (p *PeerServices) AddFallback(own *LocalService, local http.RoundTripper) http.RoundTripper {
+	return fallbackTransport{own, local, p}
 }
 
 // RoundTrip sends a GET request for a document of the identity service to one node after another,
@@ -187,13 +194,21 @@ func (p *PeerServices) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, errors.New("no node has a running identity service")
 }
 
-// fallbackTransport sends a request without a body to second if first cannot be reached.
-type fallbackTransport struct{ first, second http.RoundTripper }
+// fallbackTransport is the transport of AddFallback, for requests without a body.
+type fallbackTransport struct {
+	own          *LocalService
+	local, peers http.RoundTripper
+}
 
 // RoundTrip implements http.RoundTripper.
 func (t fallbackTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if response, err := t.first.RoundTrip(r); err == nil || r.Context().Err() != nil {
+	if t.own.stuck.Load() {
+		if response, err := t.peers.RoundTrip(r); err == nil {
+			return response, nil
+		}
+	}
+	if response, err := t.own.sendRequest(t.local, r); err == nil || r.Context().Err() != nil {
 		return response, err
 	}
-	return t.second.RoundTrip(r)
+	return t.peers.RoundTrip(r)
 }
