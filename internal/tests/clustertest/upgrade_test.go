@@ -164,6 +164,7 @@ func checkUndisturbed(t *testing.T, m *meeting, offers int) {
 
 func TestUpgradeInPlace(t *testing.T) {
 	in := startInstallation(t, lab.Config{Services: true, TOML: "media = {shards = 2}"})
+	must.Succeed(t, lab.WaitForServices(must.Context(t), in.Node))
 	original := in.PID()
 	m := openMeeting(t, in.cluster)
 	host, guest := m.join("host", asHost, withE2EE, through(in.Node)), m.join("guest", withE2EE, through(in.Node))
