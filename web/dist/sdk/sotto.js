@@ -11906,6 +11906,7 @@ var gy = class {
 			authorization: a.authorization,
 			nonce: o.headers.get("dpop-nonce") ?? ""
 		});
+		o.status === 401 && (this.nonce = "");
 		let s = await o.json().catch(() => null), c = o.status === 404 ? "no_messaging" : o.status === 413 ? "too_large" : "network";
 		throw new i(s?.code ?? c, s?.detail ?? `status ${o.status}`);
 	}
