@@ -26,11 +26,12 @@ func (r *recorder) finish() {
 	}
 }
 
-// fakeBinary prints $REPORT. As `serve --config FILE`, it then announces itself and waits.
+// fakeBinary prints $REPORT. As `serve --config FILE`, it then announces itself and waits. It does
+// not exec, during which its environment is unreadable and the lab would take it for gone.
 const fakeBinary = `#!/bin/sh
 printf '%s\n' "$REPORT" >&2
 [ "$1" = serve ] || exit 0
-mkdir "${3%.toml}" && echo "{\"pid\": $$}" >"${3%.toml}/node.json" && exec sleep 600
+mkdir "${3%.toml}" && echo "{\"pid\": $$}" >"${3%.toml}/node.json" && { sleep 600 & wait; }
 `
 
 func TestCrashReportsFailTheTest(t *testing.T) {
