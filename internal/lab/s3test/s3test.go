@@ -1,10 +1,11 @@
-// Package s3test runs SeaweedFS as an S3 service on loopback. Call [Start].
+// Package s3test runs SeaweedFS as an S3 service, by default on loopback. Call [Start].
 package s3test
 
 import (
 	"context"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,6 +34,12 @@ type Service struct {
 // Start runs the service until the end of the test, or skips the test if SeaweedFS is not installed.
 func Start(t *testing.T) *Service {
 	t.Helper()
+	return StartAt(t, netip.MustParseAddr("127.0.0.1"), func(f func()) { f() })
+}
+
+// StartAt is Start at another address. enter runs a function in the network namespace that has it.
+func StartAt(t *testing.T, addr netip.Addr, enter func(func())) *Service {
+	t.Helper()
 	weed, dir := suite.RequireTool(t, "weed"), t.TempDir()
 	identities := fmt.Sprintf(`{"identities":[{"name":"test","credentials":[{"accessKey":%q,"secretKey":%q}],"actions":["Admin","Read","Write","List"]}]}`, keyID, keySecret)
 	if err := os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600); err != nil {
@@ -40,7 +47,7 @@ func Start(t *testing.T) *Service {
 	}
 	ports := findPorts(t, 8)
 	args := []string{
-		"server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100",
+		"server", "-dir=" + dir, "-ip=" + addr.String(), "-ip.bind=" + addr.String(), "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100",
 		"-s3", "-s3.config=" + filepath.Join(dir, "s3.json"), "-s3.port.iceberg=0",
 	}
 	for i, server := range []string{"s3", "master", "volume", "filer"} {
@@ -49,7 +56,8 @@ func Start(t *testing.T) *Service {
 	var log strings.Builder
 	process := exec.Command(weed, args...)
 	process.Dir, process.Stdout, process.Stderr = dir, &log, &log
-	if err := process.Start(); err != nil {
+	var err error
+	if enter(func() { err = process.Start() }); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -59,7 +67,7 @@ func Start(t *testing.T) *Service {
 			t.Log(log.String()[max(0, log.Len()-2000):])
 		}
 	})
-	host := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	host := fmt.Sprintf("%s:%d", addr, ports[0])
 	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4(keyID, keySecret, ""), MaxRetries: 1})
 	if err != nil {
 		t.Fatal(err)
