@@ -34,24 +34,30 @@ type Service struct {
 // Start runs the service until the end of the test, or skips the test if SeaweedFS is not installed.
 func Start(t *testing.T) *Service {
 	t.Helper()
-	return StartAt(t, netip.MustParseAddr("127.0.0.1"), func(f func()) { f() })
+	return StartAt(t, netip.MustParseAddr("127.0.0.1"), func(f func()) { f() }, "", "")
 }
 
 // StartAt is Start at another address. enter runs a function in the network namespace that has it.
-func StartAt(t *testing.T, addr netip.Addr, enter func(func())) *Service {
+// Beyond loopback Sotto requires HTTPS: pass a certificate, which the nodes trust through SSL_CERT_FILE.
+func StartAt(t *testing.T, addr netip.Addr, enter func(func()), certFile, keyFile string) *Service {
 	t.Helper()
 	weed, dir := suite.RequireTool(t, "weed"), t.TempDir()
 	identities := fmt.Sprintf(`{"identities":[{"name":"test","credentials":[{"accessKey":%q,"secretKey":%q}],"actions":["Admin","Read","Write","List"]}]}`, keyID, keySecret)
 	if err := os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ports := findPorts(t, 8)
+	ports := findPorts(t, 9)
 	args := []string{
 		"server", "-dir=" + dir, "-ip=" + addr.String(), "-ip.bind=" + addr.String(), "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100",
 		"-s3", "-s3.config=" + filepath.Join(dir, "s3.json"), "-s3.port.iceberg=0",
 	}
 	for i, server := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, fmt.Sprintf("-%s.port=%d", server, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%d", server, ports[2*i+1]))
+	}
+	url := fmt.Sprintf("http://%s:%d/%s", addr, ports[0], bucket)
+	if certFile != "" {
+		url = fmt.Sprintf("https://%s:%d/%s", addr, ports[8], bucket)
+		args = append(args, fmt.Sprint("-s3.port.https=", ports[8]), "-s3.cert.file="+certFile, "-s3.key.file="+keyFile)
 	}
 	var log strings.Builder
 	process := exec.Command(weed, args...)
@@ -76,7 +82,7 @@ func StartAt(t *testing.T, addr netip.Addr, enter func(func())) *Service {
 	defer cancel()
 	for {
 		if err = client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}); err == nil {
-			return &Service{"http://" + host + "/" + bucket, client}
+			return &Service{url, client}
 		}
 		select {
 		case <-time.After(200 * time.Millisecond):
