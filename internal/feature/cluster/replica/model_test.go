@@ -43,15 +43,40 @@ func TestModelHolds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs a model checker")
 	}
-	bounds := []string{"GENERATIONS=1", "RESTARTS=1"}
+	searches := []string{"GENERATIONS=1 RESTARTS=1", "GENERATIONS=1 RESTARTS=0 DATABASE RELAY"}
 	if suite.Selected(suite.Cluster) {
-		bounds = []string{"GENERATIONS=2", "RESTARTS=2"}
+		searches = append(searches,
+			"GENERATIONS=2 RESTARTS=2", "GENERATIONS=2 RESTARTS=0 DATABASE", "GENERATIONS=2 RESTARTS=0 RELAY",
+			"GENERATIONS=1 RESTARTS=1 DATABASE RELAY", synchronousOnly)
 	}
-	report := checkModel(t, bounds...)
-	if !strings.Contains(report, "errors: 0") || strings.Contains(report, "not completed") || strings.Contains(report, "too small") {
-		t.Fatal(report)
+	for _, macros := range searches {
+		t.Run(macros, func(t *testing.T) {
+			report := checkModel(t, strings.Fields(macros)...)
+			if !strings.Contains(report, "errors: 0") || strings.Contains(report, "not completed") || strings.Contains(report, "too small") {
+				t.Fatal(report)
+			}
+			t.Log(report[strings.Index(report, "State-vector"):strings.Index(report, "hash conflicts")])
+		})
 	}
-	t.Log(report[strings.Index(report, "State-vector"):strings.Index(report, "hash conflicts")])
+}
+
+// synchronousOnly selects a database that relies on its synchronous standby alone. With stamps, the
+// rules about commits are a second line of defense, and no search fails without them.
+const synchronousOnly = "GENERATIONS=1 DATABASE SYNCHRONOUS NO_STAMP"
+
+func TestModelNeedsEveryDatabaseRule(t *testing.T) {
+	suite.Require(t, suite.Cluster)
+	for rule, macros := range map[string]string{
+		"STAMP": "GENERATIONS=1 DATABASE", "COMPARE_AND_SET": "GENERATIONS=1 DATABASE", "DATABASE_REGISTRATION": "GENERATIONS=1 DATABASE",
+		"CANCELED_COMMIT": synchronousOnly, "REPEATED_WRITE": synchronousOnly,
+		"SINGLE_WITNESS": "GENERATIONS=1 RELAY", "ANSWER_TERM": "GENERATIONS=2 RESTARTS=0 RELAY",
+	} {
+		t.Run(rule, func(t *testing.T) {
+			if report := checkModel(t, append(strings.Fields(macros), "NO_"+rule)...); !strings.Contains(report, "assertion violated") {
+				t.Errorf("the model holds without the rule:\n%s", report)
+			}
+		})
+	}
 }
 
 func TestModelNeedsEveryRule(t *testing.T) {

@@ -10,6 +10,13 @@
  *   2. No SRTP index is used twice.
  *   3. A new owner has every event that a client has seen.
  *
+ * With DATABASE, a term's witness can be the database. At any time the database is copied, by a
+ * promotion or a restore. The copy lacks all later writes, and both go on answering. With
+ * SYNCHRONOUS the copy is a synchronous standby, so the old primary's later commits are canceled.
+ *
+ * With RELAY, the database carries an owner's request to another node. The request can be executed
+ * any number of times, and its answer read at any later time.
+ *
  * Each macro NO_... removes one rule of the protocol, and must make the check fail.
  */
 #define N 3
@@ -46,6 +53,29 @@ Node node[N];
 /* The witnesses' records, by generation. */
 byte witnessOf[GENERATIONS + 1] = NOBODY;
 byte winner[GENERATIONS + 1] = NOBODY;
+
+#ifdef DATABASE
+#define ABSENT 254
+typedef Server { byte row[GENERATIONS + 1] = ABSENT };  /* ABSENT, NOBODY or the winner */
+Server server[2];
+bool copied;
+bool byDatabase[GENERATIONS + 1];
+#define witnessFor(term, other) (byDatabase[term] -> N : third(_pid, other))
+#define record server[g].row[me.requestTerm]
+#else
+#define witnessFor(term, other) third(_pid, other)
+#endif
+
+#ifdef RELAY
+mtype relayed;
+byte relayFrom, relayTo, relayTerm;
+bool relayAgreed;
+#ifdef NO_ANSWER_TERM
+#define answerApplies true
+#else
+#define answerApplies (me.generation == relayTerm)
+#endif
+#endif
 
 /* History. */
 byte ownerOf[GENERATIONS + 2] = NOBODY;
@@ -145,6 +175,41 @@ inline execute() {
 	fi
 }
 
+#ifdef DATABASE
+/* Server g executes the outstanding request. */
+inline executeInDatabase() {
+	if
+	:: me.request == REGISTER && record == ABSENT -> record = NOBODY; ok = true
+	:: me.request != REGISTER && record == NOBODY -> record = _pid; ok = true
+#ifdef NO_COMPARE_AND_SET
+	:: me.request != REGISTER && record < N -> record = _pid; ok = true
+#elif !defined(NO_REPEATED_WRITE)
+	:: me.request != REGISTER && record == _pid -> ok = true
+#endif
+#ifdef NO_DATABASE_REGISTRATION
+	:: me.request != REGISTER && record == ABSENT -> record = _pid; ok = true
+#endif
+	:: else
+	fi;
+#if defined(SYNCHRONOUS) && !defined(NO_CANCELED_COMMIT)
+	if
+	:: ok && copied && g == 0 -> ok = false
+#ifdef NO_REPEATED_WRITE
+	:: !ok && me.request != REGISTER && record == _pid -> ok = true  /* a read waits for no standby */
+#endif
+	:: else
+	fi
+#endif
+}
+
+/* A row whose stamp does not match is as good as absent. */
+inline copyDatabase(stampsMatch) {
+	copied = true;
+	for (g : 0 .. GENERATIONS) { server[1].row[g] = (stampsMatch -> server[0].row[g] : ABSENT) }
+	g = 0
+}
+#endif
+
 /* The sender acts on a positive reply. */
 inline proceed() {
 	if
@@ -154,6 +219,15 @@ inline proceed() {
 	:: (me.request == RESIGN || me.request == EVICT) && me.owns -> me.armed = false; me.limit = UNLIMITED
 	:: else
 	fi
+}
+
+inline receiveReply() {
+	if
+	:: ok && me.request == TAKEOVER -> me.request = GRANTED
+	:: ok && me.request != TAKEOVER -> proceed(); forgetRequest()
+	:: else -> forgetRequest()
+	fi;
+	ok = false
 }
 
 active [N] proctype Process() {
@@ -185,7 +259,13 @@ end:
 		:: me.standby = (_pid + 1) % N
 		:: me.standby = (_pid + 2) % N
 		fi;
-		ask(REGISTER, third(_pid, me.standby), me.generation) }
+#ifdef DATABASE
+		if
+		:: byDatabase[me.generation] = true
+		:: skip
+		fi;
+#endif
+		ask(REGISTER, witnessFor(me.generation, me.standby), me.generation) }
 	:: d_step { me.owns && me.registered && me.request == NONE -> me.registered = false; ask(APPOINT, me.standby, me.generation) }
 	:: d_step { me.owns && me.armed && me.request == NONE ->
 		ask(COPY, me.standby, me.generation); me.requestStart = me.next + LEASE; me.requestEvents = me.events;
@@ -197,7 +277,7 @@ end:
 #endif
 	}
 	:: d_step { me.owns && me.armed && me.request == NONE -> ask(RESIGN, me.standby, me.generation) }
-	:: d_step { me.owns && me.armed && me.request == NONE -> ask(EVICT, third(_pid, me.standby), me.generation) }
+	:: d_step { me.owns && me.armed && me.request == NONE -> ask(EVICT, witnessFor(me.generation, me.standby), me.generation) }
 	:: atomic { me.owns && me.request == NONE && me.generation <= GENERATIONS ->
 		if
 		:: me.armed -> g = me.standby
@@ -208,7 +288,7 @@ end:
 		me.withinTerm = me.armed; stop(_pid); g = 0 }
 
 	/* The standby. A grant can wait for any time before the standby acts on it. */
-	:: d_step { me.hot && me.request == NONE -> ask(TAKEOVER, third(_pid, me.from), me.term) }
+	:: d_step { me.hot && me.request == NONE -> ask(TAKEOVER, witnessFor(me.term, me.from), me.term) }
 	:: d_step { me.request == GRANTED ->
 		if
 #ifdef NO_TERM_CHECK
@@ -224,16 +304,46 @@ end:
 	:: d_step { me.term == 0 && me.ended != 0 -> me.ended = 0 }  /* its record expires */
 
 	/* The network: the request is executed and answered, only executed, or lost. */
-	:: d_step { me.request != NONE && me.request != GRANTED && me.waiting ->
-		execute();
-		if
-		:: ok && me.request == TAKEOVER -> me.request = GRANTED
-		:: ok && me.request != TAKEOVER -> proceed(); forgetRequest()
-		:: else -> forgetRequest()
-		fi;
-		ok = false }
-	:: d_step { me.request != NONE && me.request != GRANTED -> execute(); ok = false; forgetRequest() }
+	:: d_step { me.request != NONE && me.request != GRANTED && me.to < N && me.waiting -> execute(); receiveReply() }
+	:: d_step { me.request != NONE && me.request != GRANTED && me.to < N -> execute(); ok = false; forgetRequest() }
 	:: d_step { me.request != NONE -> forgetRequest() }
+
+#ifdef DATABASE
+	:: atomic { me.request != NONE && me.request != GRANTED && me.to == N ->
+		if
+		:: g = 0
+		:: copied -> g = 1
+		fi;
+		executeInDatabase(); g = 0;
+		if
+		:: me.waiting -> receiveReply()
+		:: ok = false; forgetRequest()
+		fi }
+#ifdef NO_STAMP
+	:: d_step { _pid == 0 && !copied -> copyDatabase(true) }
+#else
+	:: d_step { _pid == 0 && !copied -> copyDatabase(false) }
+#endif
+	:: d_step { _pid == 0 -> for (g : 0 .. GENERATIONS) { server[0].row[g] = ABSENT; server[1].row[g] = ABSENT }; g = 0 }  /* a sweep */
+#endif
+
+#ifdef RELAY
+	:: d_step { relayed == NONE && (me.request == RESIGN || me.request == EVICT) && me.to < N ->
+		relayed = me.request; relayFrom = _pid; relayTo = me.to; relayTerm = me.requestTerm; forgetRequest() }
+	:: d_step { relayed == RESIGN && relayTo == _pid ->
+		if
+		:: me.term == relayTerm -> endTerm(_pid)
+		:: else
+		fi;
+		relayAgreed = relayAgreed || me.ended == relayTerm }
+	:: d_step { relayed == EVICT && relayTo == _pid && witnessOf[relayTerm] == _pid && (winner[relayTerm] == NOBODY || winner[relayTerm] == relayFrom) ->
+		winner[relayTerm] = relayFrom; relayAgreed = true }
+#ifdef NO_SINGLE_WITNESS
+	:: d_step { relayed == EVICT -> relayAgreed = true }  /* the database grants in place of the node */
+#endif
+	:: d_step { relayAgreed && relayFrom == _pid && me.owns && me.armed && me.request == NONE && answerApplies ->
+		me.armed = false; me.limit = UNLIMITED }
+#endif
 
 	/* A restart. A request that is on its way can still be executed. */
 	:: d_step { restarts < RESTARTS ->
