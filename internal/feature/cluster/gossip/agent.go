@@ -33,18 +33,25 @@ type agent struct {
 	m         *Members
 	wg        sync.WaitGroup
 	exchanges net.Listener
-	stop      chan error // a reason for which this node must stop
+	stop      chan error    // a reason for which this node must stop
+	suspected chan struct{} // memberlist has given up on a process
 
 	listMu sync.Mutex // serializes announcements and shutdown
 	list   *memberlist.Memberlist
 	ended  bool
 
 	mu         sync.Mutex
-	contacting map[netip.AddrPort]bool
+	contacting map[contactKey]bool
+}
+
+// contactKey includes the name, because one member may have the former address of another.
+type contactKey struct {
+	name node.ID
+	addr netip.AddrPort
 }
 
 func startAgent(m *Members) (*agent, error) {
-	a := &agent{m: m, stop: make(chan error, 1), contacting: map[netip.AddrPort]bool{}}
+	a := &agent{m: m, stop: make(chan error, 1), suspected: make(chan struct{}, 1), contacting: map[contactKey]bool{}}
 	if err := a.recordOwnAddress(); err != nil {
 		return nil, err
 	}
@@ -58,7 +65,7 @@ func startAgent(m *Members) (*agent, error) {
 	c.TCPTimeout, c.PushPullInterval, c.GossipToTheDeadTime = exchangeTimeout, 10*time.Second, 5*time.Second
 	c.EnableCompression = false // allocates tens of kilobytes per datagram
 	c.DNSConfigPath = ""
-	d := delegate{m}
+	d := delegate{m, a.suspected}
 	c.Keyring, c.Delegate, c.Events, c.Alive, c.Logger = &m.keys.ring, d, d, d, log.New(d, "", 0)
 	t, err := startTransport(m, c.Label)
 	if err != nil {
@@ -117,6 +124,10 @@ func (a *agent) run(ctx context.Context) error {
 				}
 			}
 			last = a.m.List()
+		case <-a.suspected:
+			for _, s := range a.m.view.takeSuspects() {
+				a.wg.Go(func() { a.verifyFailure(ctx, s) })
+			}
 		case <-confirm:
 			a.m.view.failUnconfirmed()
 		case err := <-a.stop:
@@ -177,8 +188,13 @@ func (a *agent) contactPeers(ctx context.Context) {
 	state := a.m.cfg.Roster.State()
 	for _, member := range state.Active() {
 		monitored := slices.ContainsFunc(running, func(o observation) bool { return o.key == member.Key && !o.unconfirmed })
-		if member.Key != self.key && member.Addr.IsValid() && !monitored {
-			a.contact(member.Addr, func() { a.syncPeer(ctx, member.Name, member.Addr, true) })
+		if member.Key == self.key || monitored {
+			continue
+		}
+		for _, addr := range slices.Compact([]netip.AddrPort{member.Addr, a.m.cfg.FindAddress(member.Name)}) {
+			if addr.IsValid() {
+				a.contact(contactKey{member.Name, addr}, func() { a.syncPeer(ctx, member.Name, addr, true) })
+			}
 		}
 	}
 	duplicated := false
@@ -187,10 +203,10 @@ func (a *agent) contactPeers(ctx context.Context) {
 		case o.key == self.key && o.Link != self.Link:
 			duplicated = true
 			if o.started <= self.started {
-				a.contact(o.Link, func() { a.requestStop(a.m.checkDuplicate(ctx, o.Link)) })
+				a.contact(contactKey{o.ID, o.Link}, func() { a.requestStop(a.m.checkDuplicate(ctx, o.Link)) })
 			}
 		case o.key != self.key && o.digest != self.digest:
-			a.contact(o.Link, func() { a.syncPeer(ctx, o.ID, o.Link, false) })
+			a.contact(contactKey{o.ID, o.Link}, func() { a.syncPeer(ctx, o.ID, o.Link, false) })
 		}
 	}
 	if own, _ := state.Find(self.key); own.Addr != self.Link && !duplicated {
@@ -200,19 +216,19 @@ func (a *agent) contactPeers(ctx context.Context) {
 	}
 }
 
-// contact runs f in the background, unless an earlier one for the address is still running.
-func (a *agent) contact(addr netip.AddrPort, f func()) {
+// contact runs f in the background, unless an earlier one for the key is still running.
+func (a *agent) contact(key contactKey, f func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.contacting[addr] {
+	if a.contacting[key] {
 		return
 	}
-	a.contacting[addr] = true
+	a.contacting[key] = true
 	a.wg.Go(func() {
 		f()
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		delete(a.contacting, addr)
+		delete(a.contacting, key)
 	})
 }
 
@@ -247,7 +263,10 @@ func (a *agent) requestStop(err error) {
 }
 
 // delegate receives memberlist's callbacks and log.
-type delegate struct{ m *Members }
+type delegate struct {
+	m         *Members
+	suspected chan<- struct{}
+}
 
 func (d delegate) NodeMeta(int) []byte           { return encodeMeta(d.m.view.selfProcess()) }
 func (delegate) NotifyMsg([]byte)                {}
@@ -279,7 +298,13 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) {
 	}
 }
 
-func (d delegate) NotifyLeave(n *memberlist.Node) { d.m.view.markEnded(n.Name) }
+func (d delegate) NotifyLeave(n *memberlist.Node) {
+	d.m.view.markSuspect(n.Name)
+	select {
+	case d.suspected <- struct{}{}:
+	default:
+	}
+}
 
 // rejections are the log lines by which memberlist reports a message that it cannot read. It has no
 // callback for them.

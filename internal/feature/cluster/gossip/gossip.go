@@ -47,7 +47,10 @@ type Config struct {
 	Load func() node.Load
 	// Database identifies the database that this node uses. Nil or "": none or unknown.
 	Database func() string
-	// MaxRTT is the longest round-trip time between nodes. A failure is detected after about 7.5
+	// FindAddress returns a further address at which to look for a missing member, or the zero
+	// value. It need not be trusted, because the link authenticates the member. It may be nil.
+	FindAddress func(node.ID) netip.AddrPort
+	// MaxRTT is the longest round-trip time between nodes. A lost host is detected after about 12
 	// times as long. Default: 100 ms.
 	MaxRTT time.Duration
 	Log    *slog.Logger
@@ -86,6 +89,9 @@ func New(cfg Config) *Members {
 	}
 	if cfg.Database == nil {
 		cfg.Database = func() string { return "" }
+	}
+	if cfg.FindAddress == nil {
+		cfg.FindAddress = func(node.ID) netip.AddrPort { return netip.AddrPort{} }
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)

@@ -16,6 +16,8 @@ type observation struct {
 	process
 	// unconfirmed marks a process that the running memberlist does not monitor yet.
 	unconfirmed bool
+	// suspected marks an unconfirmed process whose failure is being verified.
+	suspected bool
 }
 
 // view derives the list of nodes from the roster and the observed processes.
@@ -27,6 +29,7 @@ type view struct {
 	mu        sync.Mutex
 	self      process
 	processes map[string]*observation // by memberlist name
+	suspects  []suspect               // whose verification has yet to start
 }
 
 // change runs f under the lock and publishes the result.
@@ -87,27 +90,18 @@ func (v *view) observe(p process, unconfirmed bool) {
 	})
 }
 
-// markEnded records that memberlist has given up on a process.
-func (v *view) markEnded(name string) {
-	v.change(func() {
-		if o := v.processes[name]; o != nil {
-			o.fail()
-		}
-	})
-}
-
 func (o *observation) fail() {
 	if o.Reachable() {
 		o.State = node.Failed
 	}
-	o.Load, o.unconfirmed = node.Load{MaxSessions: o.Load.MaxSessions}, false
+	o.Load, o.unconfirmed, o.suspected = node.Load{MaxSessions: o.Load.MaxSessions}, false, false
 }
 
 // markUnconfirmed is called when a memberlist starts, which knows none of the processes.
 func (v *view) markUnconfirmed() {
 	v.change(func() {
 		for _, o := range v.processes {
-			o.unconfirmed = o.Reachable()
+			o.unconfirmed, o.suspected = o.Reachable(), false
 		}
 	})
 }
@@ -115,7 +109,7 @@ func (v *view) markUnconfirmed() {
 func (v *view) failUnconfirmed() {
 	v.change(func() {
 		for _, o := range v.processes {
-			if o.unconfirmed {
+			if o.unconfirmed && !o.suspected {
 				o.fail()
 			}
 		}

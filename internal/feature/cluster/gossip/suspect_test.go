@@ -1,0 +1,38 @@
+package gossip
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/lab/must"
+)
+
+func TestAnAddressHintIsAuthenticated(t *testing.T) {
+	a, b, c := startCluster(t)
+	for _, n := range []*testNode{a, b, c} {
+		n.kill()
+	}
+	b = openNode(t, b.dir).start(t)
+	a = openNode(t, a.dir, func(cfg *Config) {
+		cfg.FindAddress = func(node.ID) netip.AddrPort { return b.Self().Link } // wrong for c
+	}).start(t)
+	waitForView(t, "a=alive b=alive c=failed", a, b)
+	if addr, _ := a.Resolve("c"); addr != c.Self().Link {
+		t.Errorf("c resolves to %s", addr)
+	}
+}
+
+func TestASuspectThatAnswersHasNotFailed(t *testing.T) {
+	a, b, _ := startCluster(t)
+	changed, name := a.Changed(), b.view.selfProcess().memberlistName()
+	a.view.markSuspect(name)
+	for _, s := range a.view.takeSuspects() {
+		a.agent.Load().verifyFailure(must.Context(t), s)
+	}
+	select {
+	case <-changed:
+		t.Errorf("the view changed to %+v", a.List())
+	default:
+	}
+}
