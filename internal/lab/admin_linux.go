@@ -149,10 +149,16 @@ func (l *Lab) FindOwner(ctx context.Context, room string, asked ...*Node) (*Node
 // WaitUntilProtected waits until at least the given number of the node's meetings would survive its
 // loss without renegotiation.
 func (n *Node) WaitUntilProtected(ctx context.Context, meetings int) error {
+	// A term is about to move from the database to a third node that has returned, and a fault must
+	// not fall between the two terms. It stays if that node cannot be the witness.
+	settled := time.Now().Add(5 * time.Second)
 	return must.Poll(ctx, func() error {
 		metrics, err := n.Metrics(ctx)
 		if got := int(metrics.Sum("sotto_cluster_protected_meetings")); err == nil && got < meetings {
 			err = fmt.Errorf("%s has %d protected meetings, want %d", n.Name, got, meetings)
+		}
+		if metrics.Sum("sotto_cluster_database_witness_meetings") > 0 && metrics.Sum("sotto_cluster_nodes_alive") > 2 && time.Now().Before(settled) {
+			err = fmt.Errorf("%s still has the database as a witness", n.Name)
 		}
 		return err
 	})

@@ -48,8 +48,8 @@ type indexTest struct {
 	fast    *mirrorConn
 }
 
-func startIndexTest(t *testing.T) *indexTest {
-	cluster := startCluster(t, lab.Config{})
+func startIndexTest(t *testing.T, cfg lab.Config) *indexTest {
+	cluster := startCluster(t, cfg)
 	it := &indexTest{capture: startCapture(t, cluster), meeting: openMeeting(t, cluster)}
 	target := new(atomic.Pointer[net.UDPAddr])
 	for i := range 2 {
@@ -135,7 +135,8 @@ func TestNoIndexIsUsedTwice(t *testing.T) {
 		"split brain": func(t *testing.T, it *indexTest) {
 			const withheld = "sotto_sfu_forward_send_errors_total"
 			before := readMetric(t, it.owner, withheld)
-			must.Succeed(t, it.cluster.Partition(it.owner))
+			// Through the database, the owner would learn of the takeover before its lease ends.
+			must.Succeed(t, it.cluster.Database.BlackholeFor(it.owner), it.cluster.Partition(it.owner))
 			successor, since := it.waitForTakeover()
 			it.exceedLease()
 			old, current := it.capture.count(it.owner, false, since), it.capture.count(successor, false, since)
@@ -150,7 +151,7 @@ func TestNoIndexIsUsedTwice(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			it := startIndexTest(t)
+			it := startIndexTest(t, lab.Config{})
 			inject(t, it)
 			must.Succeed(t, it.cluster.WaitForMembers(must.Context(t), it.cluster.Nodes...))
 			it.waitForMedia()

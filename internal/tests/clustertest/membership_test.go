@@ -142,7 +142,7 @@ func TestMembership(t *testing.T) {
 
 	must.Succeed(t, n3.Kill())
 	waitForStates(t, "n1=alive n2=alive n3=failed", n1, n2)
-	wantText(t, runDoctor(t, n1), "participants must rejoin", "sotto ctl node remove n3")
+	wantText(t, runDoctor(t, n1), "witness", "sotto ctl node remove n3")
 	wantText(t, ctl(t, n2, "cluster", "rotate-key"), "Not reached: n3")
 	must.Succeed(t, n3.Start(must.Context(t)))
 	must.Succeed(t, cluster.WaitForMembers(must.Context(t), cluster.Nodes...))

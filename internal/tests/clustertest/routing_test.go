@@ -413,10 +413,11 @@ func TestTakeoverWithoutDatabase(t *testing.T) {
 
 func rejoining(_ *meeting, cfg *probe.Config) { cfg.Client.Rejoin = true }
 
-// Two nodes have no witness, so a meeting does not survive its owner.
+// Without a witness, a meeting does not survive its owner.
 func TestRoomOfDeadOwnerIsPlacedAgain(t *testing.T) {
 	suite.Require(t, suite.Cluster)
 	cluster := startCluster(t, lab.Config{Nodes: 2})
+	disableDatabaseWitness(t, cluster)
 	waitForDirectory(t, cluster.Nodes...)
 	m := startMeeting(t, cluster, 2, rejoining)
 	owner := m.findOwner()
@@ -434,6 +435,7 @@ func TestOneInstanceSurvivesPartition(t *testing.T) {
 	needNamespaces(t)
 	cluster := startCluster(t, lab.Config{Nodes: 2})
 	n1, n2 := cluster.Nodes[0], cluster.Nodes[1]
+	disableDatabaseWitness(t, cluster)
 	waitForDirectory(t, n1, n2)
 	m := openMeeting(t, cluster)
 	first := m.join("first", through(n1), rejoining)

@@ -15,6 +15,7 @@ package directory
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -45,6 +46,8 @@ var (
 	ErrNoMeeting   = errors.New("directory: the room has no meeting")
 	ErrNotOwner    = errors.New("directory: another node owns the room")
 	ErrUnreachable = errors.New("directory: the owner of the room is unreachable")
+	// ErrPartitioned is an ErrUnreachable whose owner is running, so another node may reach it.
+	ErrPartitioned = fmt.Errorf("%w from this node", ErrUnreachable)
 	ErrIsolated    = errors.New("directory: this node is cut off from the cluster")
 )
 
@@ -82,7 +85,7 @@ type Database interface {
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 
-// Config configures a Directory. All fields are required.
+// Config configures a Directory. All fields but HasMorePeers are required.
 type Config struct {
 	Members  Members
 	Meetings Meetings
@@ -91,7 +94,9 @@ type Config struct {
 	// Dial and Listener carry Protocol between authenticated nodes. Run closes the Listener.
 	Dial     func(ctx context.Context, to node.ID) (net.Conn, error)
 	Listener net.Listener
-	Log      *slog.Logger
+	// HasMorePeers reports whether a running node is, or may be, connected to more nodes than this one.
+	HasMorePeers func(node.ID) bool
+	Log          *slog.Logger
 }
 
 // Stats holds the metrics of a Directory.
@@ -120,6 +125,9 @@ type Directory struct {
 
 // New returns a Directory. It learns nothing from other nodes until Run is called.
 func New(cfg Config) *Directory {
+	if cfg.HasMorePeers == nil {
+		cfg.HasMorePeers = func(node.ID) bool { return true }
+	}
 	d := &Directory{cfg: cfg, self: cfg.Members.Self().ID, contested: newQueue()}
 	d.table = newTable(d.self)
 	d.liveness = &liveness{self: d.self, db: cfg.Database}
@@ -281,6 +289,9 @@ func (d *Directory) resolve(ctx context.Context, room string, fromDatabase func(
 		if !errors.Is(err, errPending) {
 			return owner, err
 		}
+		if d.checkPartition(ctx, room) {
+			return "", ErrPartitioned
+		}
 		if waited := time.Since(start); waited >= ownerWait || waited >= outageWait && !d.cfg.Database.Available() {
 			d.timeouts.Add(1)
 			return "", ErrUnreachable
@@ -390,10 +401,12 @@ func (d *Directory) connectedToAll() bool {
 // Peers returns the other nodes whose announcements this node receives.
 func (d *Directory) Peers() []node.ID { return d.table.connectedPeers() }
 
-// Isolated reports whether this node reaches only a minority of the nodes that are running. Without
-// the database, which tells running from dead nodes, all members count as running.
+// Isolated reports whether this node reaches only a minority of the nodes that are running, and
+// another node reaches more. Without the database, which tells running from dead nodes, all members
+// count as running.
 func (d *Directory) Isolated() bool {
 	reached, unreached, available := 1, 0, d.cfg.Database.Available()
+	outnumbered := !available
 	for _, n := range d.cfg.Members.List() {
 		switch {
 		case n.ID == d.self || n.State == node.Left:
@@ -401,9 +414,10 @@ func (d *Directory) Isolated() bool {
 			reached++
 		case !available || d.liveness.beatsSince(n.ID, d.table.disconnectedAt(n.ID).Add(takeoverGrace)):
 			unreached++
+			outnumbered = outnumbered || d.cfg.HasMorePeers(n.ID)
 		}
 	}
-	return unreached > reached
+	return unreached > reached && outnumbered
 }
 
 // Stats returns the current metrics.

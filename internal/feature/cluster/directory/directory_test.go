@@ -343,6 +343,7 @@ func TestBrokenLinksStartNoSecondMeeting(t *testing.T) {
 			t.Errorf("isolated: a %v, b %v", c.a.Isolated(), c.b.Isolated())
 		}
 		c.a.cut.Store(false)
+		<-time.After(streamTimeout + redialInterval)
 		c.b.wantLocate("room", "a", nil)
 	})
 }

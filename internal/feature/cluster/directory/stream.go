@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -140,7 +141,11 @@ func (d *Directory) follow(ctx context.Context, id node.ID) {
 		d.malformed.Add(1)
 	}
 	if d.table.connected(id) {
-		d.table.disconnect(id)
+		var silence time.Duration
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			silence = streamTimeout
+		}
+		d.table.disconnect(id, silence)
 		if ctx.Err() == nil {
 			d.cfg.Log.Warn("lost the directory stream of a node", "node", id, "err", err)
 		}

@@ -30,6 +30,7 @@ func compareClaims(a, b claim) int {
 type peer struct {
 	connected      bool
 	disconnectedAt time.Time
+	silence        time.Duration // that preceded disconnectedAt
 }
 
 type watcher struct {
@@ -179,10 +180,10 @@ func (t *table) connect(id node.ID, snapshot []announcement) {
 }
 
 // disconnect marks a node as unreachable. Its claims remain, so that its rooms wait for a successor.
-func (t *table) disconnect(id node.ID) {
+func (t *table) disconnect(id node.ID, silence time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.peers[id] = peer{disconnectedAt: time.Now()}
+	t.peers[id] = peer{disconnectedAt: time.Now(), silence: silence}
 	for _, watchers := range t.watchers {
 		for w := range watchers {
 			if w.owner == id {

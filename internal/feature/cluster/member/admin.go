@@ -58,15 +58,16 @@ func (a *Admin) ClusterStatus() admin.ClusterStatus {
 	name := GetNodeName(a.Member, a.Settings.Cluster)
 	status := admin.ClusterStatus{Node: string(name)}
 	var nodes []node.Info
+	var database databaseWitness // a single node needs none
 	if c := a.Member; c != nil {
-		nodes = c.Members.List()
+		nodes, database = c.Members.List(), c.witness
 		status.Member, status.ID, status.KeyRevision, status.CertificateExpires = true, c.id(), c.Members.Stats().Keys, c.identity.Expiry()
 	} else {
 		self := node.Info{ID: name, State: node.Alive, Version: a.Version, Region: a.Settings.Cluster.Region, Zone: a.Settings.Cluster.Zone, Media: ListMediaAddresses(a.Plane.Node)}
 		newLoadMeter(a.Plane).measure(&self.Load)
 		nodes = []node.Info{self}
 	}
-	status.Redundant, status.Redundancy = assessRedundancy(nodes)
+	status.Redundant, status.Redundancy = assessRedundancy(nodes, database)
 	for _, n := range nodes {
 		status.Nodes = append(status.Nodes, describeNode(n, name))
 	}
@@ -91,7 +92,7 @@ func describeNode(n node.Info, self node.ID) admin.Node {
 }
 
 // assessRedundancy reports whether meetings would survive the loss of any one node, and explains.
-func assessRedundancy(nodes []node.Info) (bool, string) {
+func assessRedundancy(nodes []node.Info, database databaseWitness) (bool, string) {
 	var running, eligible, sessions, capacity, largest int
 	for _, n := range nodes {
 		if n.Reachable() {
@@ -101,13 +102,15 @@ func assessRedundancy(nodes []node.Info) (bool, string) {
 			eligible, capacity, largest = eligible+1, capacity+n.Load.MaxSessions, max(largest, n.Load.MaxSessions)
 		}
 	}
-	switch {
+	switch obstacle := findWitnessObstacle(nodes, database); {
 	case eligible < 2:
 		return false, "fewer than two nodes can take meetings: there is no standby, and a failure interrupts all meetings until a node is back"
-	case running < 3:
-		return false, "only two nodes are running: draining and upgrades keep meetings, but without a witness there is no hot standby, and participants must rejoin after a failure"
+	case running < 3 && obstacle != "":
+		return false, "only two nodes are running, and " + obstacle
 	case sessions > capacity-largest:
 		return false, fmt.Sprintf("%d sessions do not fit the capacity of %d that remains without the largest node", sessions, capacity-largest)
+	case running < 3:
+		return true, fmt.Sprintf("either node may fail, with the database as the witness: %d sessions, and capacity for %d without the larger node", sessions, capacity-largest)
 	}
 	return true, fmt.Sprintf("any one node may fail: %d sessions, and capacity for %d without the largest node", sessions, capacity-largest)
 }

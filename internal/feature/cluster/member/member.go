@@ -24,6 +24,7 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/join"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
@@ -73,6 +74,7 @@ type Member struct {
 	activity *activity.Log // nil on a witness-only node
 	routing  *Routing      // nil on a witness-only node
 	replicas *replication
+	witness  *dbwitness.Witness
 	log      *slog.Logger
 	metrics  *obs.Metrics
 	renewal  *periodic.Job // of the node certificate
@@ -110,9 +112,13 @@ func Open(cfg Config) (*Member, error) {
 		return nil, errors.Join(err, m.sockets.tcp.Close(), m.sockets.udp.Close())
 	}
 	m.Links = m.newLinks()
+	m.witness = dbwitness.New(dbwitness.Config{
+		Database: cfg.Database.url, Self: node.Info{ID: m.identity.Name(), Link: addr}, Log: cfg.Log,
+		ListMembers: func() []node.Info { return m.Members.List() },
+	})
 	m.Members = gossip.New(gossip.Config{
 		Self:     node.Info{Version: cfg.Version, Region: settings.Region, Zone: settings.Zone, WitnessOnly: settings.WitnessOnly, Link: addr},
-		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp,
+		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp, FindAddress: m.witness.FindAddress,
 		Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})
 	m.joins = join.NewServer(join.Config{
@@ -134,7 +140,7 @@ func Open(cfg Config) (*Member, error) {
 	m.metrics.GaugeFunc("sotto_cluster_certificate_expiry_timestamp_seconds", "Expiry of the node certificate, in seconds since 1970.",
 		func() float64 { return float64(m.identity.Expiry().Unix()) })
 	m.metrics.GaugeFunc("sotto_cluster_redundant", "1 if meetings would survive the loss of any one node, otherwise 0.", func() float64 {
-		if redundant, _ := assessRedundancy(m.Members.List()); redundant {
+		if redundant, _ := assessRedundancy(m.Members.List(), m.witness); redundant {
 			return 1
 		}
 		return 0
@@ -235,7 +241,7 @@ func (m *Member) Start() {
 	if m.routing != nil {
 		m.routing.start()
 	}
-	m.replicas.start()
+	m.replicas.start(m.witness)
 }
 
 // Pause stops accepting links and gossiping without telling the other nodes, so that a successor

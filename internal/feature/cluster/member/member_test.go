@@ -29,7 +29,7 @@ func TestAssessRedundancy(t *testing.T) {
 		{[]node.Info{serving(node.Alive, 60), serving(node.Alive, 41), witness}, "101 sessions do not fit"},
 		{[]node.Info{serving(node.Alive, 100), serving(node.Alive, 100), idle}, "any one node may fail"},
 	} {
-		if ok, text := assessRedundancy(tt.nodes); !strings.Contains(text, tt.want) || ok != strings.HasPrefix(tt.want, "any") {
+		if ok, text := assessRedundancy(tt.nodes, nil); !strings.Contains(text, tt.want) || ok != strings.HasPrefix(tt.want, "any") {
 			t.Errorf("%+v: got %v, %q; want %q", tt.nodes, ok, text, tt.want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/dbwitness"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
@@ -35,6 +36,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 	r := &replication{routing: m.routing}
 	r.manager, err = replica.New(replica.Config{
 		Members: m.Members, Listener: m.Links.Listen(replica.Protocol), Import: r.importCopy, Log: m.log,
+		Database: m.witness,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return m.Links.Dial(ctx, to, replica.Protocol)
 		},
@@ -90,10 +92,11 @@ func (m *Member) StopAnnouncing() error {
 	return errors.Join(m.routing.tasks.Stop(), replicating.Stop())
 }
 
-// start connects to the other nodes.
-func (r *replication) start() {
+// start connects to the other nodes and the database.
+func (r *replication) start(witness *dbwitness.Witness) {
 	r.running = run.NewGroup(context.Background())
 	r.running.Go("replication", r.manager.Run)
+	r.running.Go("database witness", func(ctx context.Context) error { return witness.Run(ctx, replica.NewDatabaseHandler(r.manager)) })
 }
 
 // Claim implements signaling.Cluster.

@@ -69,6 +69,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	r.Ready, r.Close = r.checkReady, r.close
 	r.directory = directory.New(directory.Config{
 		Members: r.Members, Meetings: r, Database: cfg.Database, Placer: &r.placer, Listener: r.Links.Listen(directory.Protocol), Log: r.log,
+		HasMorePeers: m.witness.HasMorePeers,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return r.Links.Dial(ctx, to, directory.Protocol)
 		},
@@ -132,12 +133,13 @@ func (r *Routing) claim(ctx context.Context, room string) error {
 	return r.toRefusal(r.directory.Claim(ctx, room))
 }
 
-// checkReady returns the reason why a load balancer should skip this node.
+// checkReady returns the reason why a load balancer should skip this node. An isolated node is
+// the only way to the meetings that it has kept through the database.
 func (r *Routing) checkReady() error {
 	switch {
 	case r.Members.Self().State == node.Draining:
 		return errors.New("draining")
-	case r.directory.Isolated():
+	case r.directory.Isolated() && (len(r.replicas.manager.Owned()) == 0 || !r.cfg.Database.Available()):
 		return errors.New("cut off from the other nodes of the cluster")
 	}
 	return nil
@@ -157,6 +159,8 @@ func (r *Routing) toRefusal(err error) error {
 		return signaling.ErrDatabaseUnavailable
 	case errors.Is(err, directory.ErrNotOwner):
 		return unavailable("the meeting has moved to another node", 100*time.Millisecond)
+	case errors.Is(err, directory.ErrPartitioned): // the load balancer gives the next attempt to another node
+		return unavailable("this node is cut off from the one that serves the meeting", 250*time.Millisecond)
 	case errors.Is(err, directory.ErrIsolated):
 		return unavailable("this node is cut off from the cluster", time.Second)
 	case !errors.Is(err, directory.ErrUnreachable) && !errors.Is(err, context.Canceled):

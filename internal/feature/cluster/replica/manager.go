@@ -87,7 +87,7 @@ func (m *Manager) handle(from *conn, request *message) *message {
 	case kindRegister:
 		return m.witness.register(from, request)
 	case kindEvict:
-		return m.witness.evict(from, request)
+		return m.witness.evict(from.peer, request)
 	case kindTakeover:
 		return m.witness.takeover(from, request)
 	case kindRetire:

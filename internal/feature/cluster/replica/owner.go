@@ -48,6 +48,7 @@ type Status struct {
 	Standby    node.ID // the hot standby; empty: none
 	Protected  bool    // the hot standby has a checkpoint, and every participant can follow it
 	Movable    bool    // the meeting can be replicated at all
+	witness    node.ID // of the term with Standby
 	idle       bool    // no standby holds keys, and no output is held
 	suspension uint64  // the last Suspend that the choice of standbys has taken into account
 }
@@ -136,7 +137,7 @@ func (o *owner) serve(ctx context.Context) error {
 func (o *owner) reconfigure(ctx context.Context) error {
 	o.suspension = o.m.suspensions.Load()
 	wanted := o.succession.choose(o.m, o.meeting)
-	if t := o.term; t != nil && (t.failed || t.witness.closed() || len(wanted) == 0 || wanted[0] != t.standby) {
+	if t := o.term; t != nil && (t.failed || len(wanted) == 0 || wanted[0] != t.standby || o.needsOtherWitness()) {
 		if err := o.endTerm(ctx); err != nil {
 			return err
 		}
@@ -290,6 +291,7 @@ func (o *owner) publish() {
 	}
 	if t := o.term; t != nil && !t.failed && t.standby.acknowledged == kindCopy {
 		s.Standby, s.Protected = t.standby.info.ID, o.succession.followable()
+		s.witness = t.witness
 	}
 	o.status.Store(s)
 }

@@ -4,8 +4,8 @@
 // Create a [Manager], call [Manager.Run], and report each meeting with [Manager.Open].
 //
 // A meeting has one owner and up to two standbys. During a term, the first standby is hot: it holds
-// the SRTP keys and acknowledges each checkpoint. A third node, the witness, grants either the
-// standby's takeover or the owner's eviction of the standby, once per term.
+// the SRTP keys and acknowledges each checkpoint. The term's witness, a third node or else the
+// database, grants either the standby's takeover or the owner's eviction of the standby, once.
 //
 // Guarantees, which testdata/takeover.pml checks on a model:
 //   - A generation has at most one owner.
@@ -112,7 +112,7 @@ type Members interface {
 	Changed() <-chan struct{}
 }
 
-// Config configures a Manager. All fields but Log are required.
+// Config configures a Manager. The fields from Database on are optional.
 type Config struct {
 	Members Members
 	// Dial opens an authenticated connection to a node's Listener.
@@ -127,12 +127,29 @@ type Config struct {
 	// second case, Owner is this node if the meeting has ended, and otherwise the next owner or
 	// empty. It must not block or call the Manager.
 	Changed func(o Ownership, owned bool)
-	Log     *slog.Logger
+
+	// Database is the witness of the terms that have no third node.
+	Database Database
+	// AllowStandby reports whether a node may hold a copy of a room's meeting.
+	AllowStandby func(room string, n node.Info) bool
+	// AcceptWitness reports whether a term with this standby may have this witness, which is nil for
+	// the database.
+	AcceptWitness func(standby node.Info, witness *node.Info) bool
+	Log           *slog.Logger
 }
 
 func (c *Config) validate() error {
 	if c.Members == nil || c.Dial == nil || c.Listener == nil || c.Import == nil || c.Rank == nil || c.Changed == nil {
 		return errors.New("replica: incomplete configuration")
+	}
+	if c.Database == nil {
+		c.Database = noDatabase{}
+	}
+	if c.AllowStandby == nil {
+		c.AllowStandby = func(string, node.Info) bool { return true }
+	}
+	if c.AcceptWitness == nil {
+		c.AcceptWitness = func(node.Info, *node.Info) bool { return true }
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

@@ -248,17 +248,19 @@ func TestASuspendedOwnerIsNotTakenOver(t *testing.T) {
 // The simulation checks the invariants at every step. After the faults end, a meeting that has
 // survived must have one owner and a hot standby.
 func TestRandomFaults(t *testing.T) {
-	histories, survived := 20, 0
+	histories, survived := 30, 0
 	if suite.Selected(suite.Cluster) {
 		histories = 400
 	}
 	for seed := range histories {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(seed), 0))
-			simulate(t, 3+seed%2, func(s *simulation) {
+			nodes, withDatabase := 2+seed%3, seed%3 == 0 || seed%2 == 0
+			simulate(t, nodes, func(s *simulation) {
+				s.connectDatabase(withDatabase)
 				pick := func() node.ID { return s.ids[random.IntN(len(s.ids))] }
 				for range 8 {
-					switch id := pick(); random.IntN(6) {
+					switch id := pick(); random.IntN(8) {
 					case 0:
 						s.kill(id)
 						s.start(id)
@@ -268,6 +270,10 @@ func TestRandomFaults(t *testing.T) {
 						s.net.setCut(id, pick(), true)
 					case 3:
 						s.drain(id)
+					case 4:
+						s.db.failOver()
+					case 5:
+						s.db.change(func() { s.db.lostReplies = 3 })
 					default:
 						for _, id := range s.ids {
 							s.isolate(id, false)

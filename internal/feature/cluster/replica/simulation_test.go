@@ -27,6 +27,7 @@ type simulation struct {
 	t   *testing.T
 	net *network
 	ids []node.ID
+	db  *fakeDatabase // unreachable until a test connects it
 
 	mu        sync.Mutex
 	nodes     map[node.ID]*process
@@ -58,6 +59,7 @@ func simulate(t *testing.T, nodes int, test func(*simulation)) {
 			t: t, net: newNetwork(), nodes: map[node.ID]*process{}, states: map[node.ID]node.State{}, changed: make(chan struct{}),
 			used: map[int]node.ID{}, owners: map[uint64]node.ID{}, announced: map[node.ID]bool{}, refusing: map[node.ID]bool{},
 		}
+		s.db = newFakeDatabase()
 		for i := range nodes {
 			s.ids = append(s.ids, node.ID(rune('a'+i)))
 		}
@@ -81,7 +83,7 @@ func (s *simulation) start(id node.ID) {
 	s.setState(id, node.Alive)
 	var err error
 	p.Manager, err = New(Config{
-		Members: p, Listener: s.net.listen(id), Import: p.importCopy,
+		Members: p, Listener: s.net.listen(id), Import: p.importCopy, Database: databaseClient{s.db, id},
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) { return s.net.dial(ctx, id, to) },
 		Rank: func(string) []node.Info { return p.List() },
 		Changed: func(o Ownership, owned bool) {
@@ -103,6 +105,7 @@ func (s *simulation) start(id node.ID) {
 	running.Go(func() { _ = p.Run(ctx) })
 	p.stop = func() { cancel(); running.Wait() }
 	s.nodes[id] = p
+	s.db.change(func() { s.db.running[id] = p.Manager })
 }
 
 func (s *simulation) kill(id node.ID) {
@@ -110,6 +113,7 @@ func (s *simulation) kill(id node.ID) {
 	s.mu.Lock()
 	p.dead = true
 	s.mu.Unlock()
+	s.db.change(func() { delete(s.db.running, id) })
 	s.net.kill(id)
 	p.stop()
 }

@@ -100,13 +100,7 @@ func (ss *standbys) handle(ctx context.Context, from *conn, m *message) *message
 	}
 	switch m.Kind {
 	case kindResign:
-		if s.term != nil && s.term.id == m.Term {
-			s.endTerm()
-		}
-		if s.ended != m.Term {
-			return replyWith(statusUnknown)
-		}
-		return replyWith(statusOK)
+		return replyWith(s.resign(m.Term))
 	case kindDrop:
 		if s.latest.Instance == m.Term.Instance && s.latest.Generation <= m.Term.Generation {
 			s.clear()
@@ -134,7 +128,7 @@ func (ss *standbys) handle(ctx context.Context, from *conn, m *message) *message
 }
 
 func (ss *standbys) beginTerm(ctx context.Context, s *standby, m *message) *message {
-	if ss.m.peers.get(m.Peer) == nil {
+	if m.Peer != databaseWitness && ss.m.peers.get(m.Peer) == nil {
 		return replyWith(statusRetry)
 	}
 	t := &standbyTerm{id: m.Term, owner: s.from, witness: m.Peer, over: make(chan struct{})}
@@ -205,7 +199,7 @@ func (ss *standbys) awaitFailure(ctx context.Context, t *standbyTerm) {
 	}
 	if ss.activate(ctx, s) == nil {
 		ss.m.counters.takeovers.Add(1)
-		log.Warn("meeting taken over", "after", time.Since(failedAt).Round(100*time.Microsecond))
+		log.Warn("meeting taken over", "witness", t.witness, "after", time.Since(failedAt).Round(100*time.Microsecond))
 	}
 }
 
@@ -221,7 +215,7 @@ func (ss *standbys) mayTakeOver(t *standbyTerm) bool {
 
 func (ss *standbys) askWitness(ctx context.Context, t *standbyTerm, deadline time.Time) status {
 	for {
-		result := ss.m.peers.ask(ctx, t.witness, message{Kind: kindTakeover, Term: t.id})
+		result := ss.m.requestGrant(ctx, t.witness, message{Kind: kindTakeover, Term: t.id})
 		if result != statusRetry || time.Now().After(deadline) || !run.Sleep(ctx, retryInterval) {
 			return result
 		}
@@ -247,6 +241,17 @@ func (ss *standbys) activate(ctx context.Context, s *standby) error {
 	}
 	s.clear()
 	return err
+}
+
+// resign ends a term, and returns statusOK if this node has not taken over in it.
+func (s *standby) resign(id termID) status {
+	if s.term != nil && s.term.id == id {
+		s.endTerm()
+	}
+	if s.ended != id {
+		return statusUnknown
+	}
+	return statusOK
 }
 
 // endTerm gives up the right to take over.

@@ -12,6 +12,7 @@ type counters struct {
 type Stats struct {
 	Owned           int `metric:"owned_meetings" help:"Meetings that this node owns."`
 	Protected       int `metric:"protected_meetings" help:"Owned meetings whose hot standby has a checkpoint and can reach every participant."`
+	DatabaseWitness int `metric:"database_witness_meetings" help:"Owned meetings whose witness is the database, for lack of a third node."`
 	Immovable       int `metric:"immovable_meetings" help:"Owned meetings that cannot be replicated or moved (PERC)."`
 	Standby         int `metric:"standby_meetings" help:"Meetings for which this node is the hot standby."`
 	StandbySessions int `metric:"standby_sessions" help:"Participant sessions for which this node is the hot standby."`
@@ -41,6 +42,9 @@ func (m *Manager) Stats() Stats {
 		s.Owned++
 		if meeting.Protected {
 			s.Protected++
+		}
+		if meeting.witness == databaseWitness {
+			s.DatabaseWitness++
 		}
 		if !meeting.Movable {
 			s.Immovable++

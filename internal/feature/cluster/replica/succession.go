@@ -24,6 +24,8 @@ type follower struct {
 	conn *conn
 
 	witnessRefusals map[node.ID]int // how often it could not reach each proposed witness
+	nodeWitnessAt   time.Time       // until then, the database is preferred to a third node
+	registration    *registration   // of its next term with the database; may be nil
 
 	acknowledged kind      // the last request that it accepted
 	sent         iceState  // of the last ICE-only checkpoint; zero if it holds keys
@@ -53,7 +55,7 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 		}
 		// The connection decides whether the node is alive; gossip may be wrong about that.
 		info, ok := m.cfg.Members.Get(f.info.ID)
-		if ok && info.State != node.Draining && info.State != node.Left && !f.failed && !f.conn.closed() {
+		if ok && info.State != node.Draining && info.State != node.Left && !f.failed && !f.conn.closed() && m.cfg.AllowStandby(meeting.Room(), info) {
 			wanted = append(wanted, f)
 		}
 	}
@@ -62,7 +64,7 @@ func (s *succession) choose(m *Manager, meeting Meeting) (wanted []*follower) {
 		if known || len(wanted) == maxStandbys || !info.Eligible() || now.Before(s.passedOver[info.ID]) {
 			return
 		}
-		if c := m.peers.get(info.ID); c != nil {
+		if c := m.peers.get(info.ID); c != nil && m.cfg.AllowStandby(meeting.Room(), info) {
 			wanted = append(wanted, &follower{info: info, conn: c})
 		}
 	}

@@ -41,12 +41,12 @@ func (w *witness) find(id termID) *ballot {
 }
 
 // evict lets the owner go on without its standby, unless the standby has won.
-func (w *witness) evict(from *conn, m *message) *message {
+func (w *witness) evict(from node.ID, m *message) *message {
 	b := w.find(m.Term)
-	if b == nil || b.owner.peer != from.peer {
+	if b == nil || b.owner.peer != from {
 		return replyWith(statusUnknown)
 	}
-	return w.decide(b, from.peer)
+	return w.decide(b, from)
 }
 
 // takeover lets the standby take over if the witness has lost the owner too, unless the owner has
