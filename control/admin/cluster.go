@@ -60,6 +60,21 @@ type ClusterStatus struct {
 	KeyRevision        int       `json:"keyRevision,omitempty" doc:"Revision of the gossip keyring."`
 	CertificateExpires time.Time `json:"certificateExpires,omitzero" doc:"Expiry of the node certificate, which is renewed automatically."`
 	Nodes              []Node    `json:"nodes" nullable:"false"`
+
+	SinglePoints []RedundancyFinding `json:"singlePoints,omitempty" nullable:"false" doc:"Single points of failure of the cluster and its services."`
+	Unobserved   []RedundancyFinding `json:"unobserved,omitempty" nullable:"false" doc:"Dependencies whose redundancy the cluster cannot determine."`
+}
+
+// RedundancyFinding is a part of a cluster that is not redundant, or not known to be.
+type RedundancyFinding struct {
+	Kind   string `json:"kind" doc:"For example nodes, meetings, database, kms, identity, content, recorder, recordings, streaming or sip. Releases may add kinds."`
+	Found  string `json:"found"`
+	Remedy string `json:"remedy"`
+}
+
+// redundancyAssessor is an optional extension of Cluster, which may wait for the other nodes.
+type redundancyAssessor interface {
+	AssessRedundancy(ctx context.Context) (singlePoints, unobserved []RedundancyFinding)
 }
 
 // NodeLink is the result of testing the paths to another node.
@@ -167,12 +182,20 @@ func respond[T any](o clusterOperations, doing string, call func() (T, error)) (
 	return nil, o.base.refusal(doing, err)
 }
 
-func (o clusterOperations) getCluster(context.Context, *nothing) (*bodyOf[ClusterStatus], error) {
+func (o clusterOperations) getCluster(ctx context.Context, _ *nothing) (*bodyOf[ClusterStatus], error) {
+	status, err := o.readStatus()
+	if assessor, ok := o.base.cfg.Cluster.(redundancyAssessor); ok && err == nil {
+		status.Body.SinglePoints, status.Body.Unobserved = assessor.AssessRedundancy(ctx)
+	}
+	return status, err
+}
+
+func (o clusterOperations) readStatus() (*bodyOf[ClusterStatus], error) {
 	return respond(o, "show the cluster", func() (ClusterStatus, error) { return o.base.cfg.Cluster.ClusterStatus(), nil })
 }
 
-func (o clusterOperations) listNodes(ctx context.Context, _ *nothing) (*nodeList, error) {
-	status, err := o.getCluster(ctx, nil)
+func (o clusterOperations) listNodes(context.Context, *nothing) (*nodeList, error) {
+	status, err := o.readStatus()
 	if err != nil {
 		return nil, err
 	}

@@ -48,6 +48,8 @@ test('a node can be drained and resumed (AD1)', { timeout: 240_000, skip: needsT
   const ui = await lab.signInWithToken()
   await ui.open('nodes')
   await ui.see('.notice', 'not redundant')
+  await ui.row(/the database has no standby.*add a synchronous standby/)
+  await ui.row(/the load balancer/)
   await ui.press('drain')
   await ui.press('submit')
   await ui.see('dialog [role=alert]', 'no other node')

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net/http"
 	"os"
 	"sync/atomic"
 
@@ -132,6 +133,7 @@ type appliance struct {
 	role      enrollment.Role    // for the child services
 	identity  *identitylink.Link // nil: no identity service
 	kms       *relay.Relay       // nil: no KMS
+	kmsAdmin  http.Handler       // nil: no local KMS
 	access    *access.Grants
 	routing   *member.Routing // nil on a single node
 	turn      *turnserver.Server

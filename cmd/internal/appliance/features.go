@@ -58,13 +58,14 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 	}
 	if a.identity != nil {
 		a.identity.Mount(a.mux)
-		a.mux.Handle(scim.Prefix+"/", a.identity.SCIM)
+		defer func() { a.mux.Handle(scim.Prefix+"/", a.identity.SCIM) }() // JoinCluster replaces it
 		a.closers.Add(a.identity.Close)
 	}
 	if a.kms, err = newKMSRelay(a.cfg.KMS, a.dir, a.log); err != nil {
 		return err
 	}
 	if a.kms != nil {
+		a.kmsAdmin = kmsAdminProxy(a.cfg.KMS, a.dir)
 		a.mux.Handle(a.kms.Pattern(), a.kms)
 		a.closers.AddFunc(a.kms.Close)
 	}
@@ -82,7 +83,8 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 		a.identity.JoinCluster(peers, a.services.NewProbe("identity"))
 	}
 	if a.kms != nil {
-		peers.ShareChannel(a.kms, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), a.services.NewProbe("kms"))
+		own := peers.ShareChannel(a.kms, "kms", a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), a.services.NewProbe("kms"))
+		a.kmsAdmin = peers.ShareHandler("kms", own, a.kmsAdmin)
 	}
 	a.add(peers.Parts)
 	return nil
@@ -126,7 +128,7 @@ func (a *appliance) openMeetings(context.Context) (err error) {
 	}
 	a.closers.Add(a.meetings.EndSessions) // while TURN can still reach the clients
 	a.phones = dialin.Open(dialin.Config{
-		Seed: c.seed, Meetings: a.meetings.Service, Rooms: c.rooms, Tokens: c.tokens, Accounts: cfg.Accounts, Routing: a.routing,
+		Seed: c.seed, Meetings: a.meetings.Service, Rooms: c.rooms, Tokens: c.tokens, Accounts: cfg.Accounts, Routing: a.routing, Cluster: a.cluster, HasChild: a.cfg.SIP.Enabled,
 		Activity: c.events.Activity, Usage: c.events.Usage, SendWebhook: c.events.SendWebhook, Log: a.log, Metrics: a.metrics,
 	})
 	a.add(a.phones.Parts)

@@ -35,7 +35,7 @@ func (a *appliance) openLibrary() (err error) {
 			return fmt.Errorf("recording.bucket: %w", err)
 		}
 	}
-	peers := &libraryPeers{routing: a.routing}
+	peers := &libraryPeers{cluster: a.cluster, routing: a.routing}
 	if a.routing != nil {
 		cfg.Node, cfg.Cluster = string(a.routing.Links.Self()), peers
 	}
@@ -48,6 +48,7 @@ func (a *appliance) openLibrary() (err error) {
 	if a.routing != nil {
 		peers.parts = proxy.NewProcedure(a.routing.Proxy, "recording-parts", a.library.ListOwnParts)
 		a.routing.Links.Handle(library.PeerPrefix, a.library.PeerHandler())
+		a.cluster.Redundancy.AddCheck(library.NewRedundancyCheck(a.library))
 	}
 	a.library.MountHostAPI(a.mux, a.core.tokens.Signer, callers, a.recordRefusals)
 	a.add(a.library.Parts)
@@ -60,6 +61,7 @@ func (a *appliance) recordRefusals(h http.Handler) http.Handler {
 
 // libraryPeers implements library.Cluster.
 type libraryPeers struct {
+	cluster *member.Member
 	routing *member.Routing
 	parts   proxy.Procedure[[]string, []library.Part]
 }
@@ -70,5 +72,5 @@ func (p *libraryPeers) GatherParts(ctx context.Context, rooms []string) ([]libra
 }
 
 func (p *libraryPeers) Transport(to string) http.RoundTripper {
-	return p.routing.Links.Transport(node.ID(to))
+	return member.NewPeerTransport(p.cluster, node.ID(to))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/adminops"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/retention"
@@ -40,7 +41,7 @@ func (a *appliance) openListeners(context.Context) error {
 	api := admin.Config{
 		Conferences: a.meetings.Admin, Recordings: a.meetings.Admin, Tokens: a.meetings.Admin, Encryption: a.meetings.Admin,
 		RecordingLibrary: a.library, LiveStreams: openLiveStreams(a, a.recordRefusals),
-		Relay: a.turn, Upgrader: a.upgrader, SIP: a.phones.Admin, Keys: kmsAdminProxy(a.cfg.KMS, a.dir),
+		Relay: a.turn, Upgrader: a.upgrader, SIP: a.phones.Admin, Keys: a.kmsAdmin,
 		Sources: adminops.Sources{Grants: a.access, Quality: a.meetings.Admin.SampleQuality},
 	}
 	api.Sources.Applications = meetings.ApplicationKeys{Grants: a.access, Signer: a.core.tokens.Signer}
@@ -90,6 +91,11 @@ func (a *appliance) openListeners(context.Context) error {
 func (a *appliance) openOperations(api admin.Config) (*operations.Operations, error) {
 	nodes := a.newClusterAdmin(&a.meetings.MediaPlane)
 	api.Cluster, api.Membership = nodes, nodes
+	if c := a.cluster; c != nil {
+		c.Redundancy.AddCheck(nodes.CheckMeetings)
+		c.Redundancy.AddCheck(redundancy.NewDatabaseCheck(a.core.database, c.Links.Self()))
+		c.Redundancy.AddCheck(redundancy.NewSettingsCheck(a.cfg))
+	}
 	if a.messaging != nil {
 		api.Messaging = a.messaging.Admin
 	}

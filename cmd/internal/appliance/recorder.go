@@ -8,6 +8,7 @@ import (
 	"github.com/sotto-edge/sotto/control/doctor"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/recording"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/signaling"
@@ -31,7 +32,7 @@ func openRecordingConnector(a *appliance, node recording.Node) (signaling.Connec
 	if a.routing != nil {
 		cfg.Peers = func() (peers []http.RoundTripper) {
 			for _, peer := range a.routing.ListConnected() {
-				peers = append(peers, a.routing.Links.Transport(peer))
+				peers = append(peers, member.NewPeerTransport(a.cluster, peer))
 			}
 			return peers
 		}
@@ -41,6 +42,9 @@ func openRecordingConnector(a *appliance, node recording.Node) (signaling.Connec
 	a.mux.Handle("GET "+recording.LinkPath, hub)
 	if a.routing != nil {
 		a.routing.Links.Handle(recording.PeerPrefix, hub.PeerHandler())
+		if settings.Enabled && a.kms != nil {
+			a.cluster.Redundancy.AddCheck(recording.NewRedundancyCheck(hub, node.DialKMS))
+		}
 	}
 	obs.Expose(a.metrics, "sotto_recording_connector", func() (recording.Stats, error) { return hub.Stats(), nil })
 	a.renderer = recording.Renderer{Hub: hub, DialKMS: node.DialKMS}

@@ -21,6 +21,9 @@ func openLiveStreams(a *appliance, wrap func(http.Handler) http.Handler) *live.M
 			a.core.events.Activity.Add(activity.Entry{Kind: activity.Meeting, Event: event, Room: room, Object: destination, Actor: actor, Reason: reason})
 		},
 	})
+	if a.cluster != nil {
+		a.cluster.Redundancy.AddCheck(m.Connectors.CheckRedundancy)
+	}
 	m.MountHostAPI(a.mux, wrap)
 	a.meetings.Encoders = live.ServeEncoders(m, a.core.rooms)
 	a.mux.Handle(streamlink.Pattern, m.Hub)

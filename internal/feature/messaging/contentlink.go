@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/index"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/spaces"
@@ -28,14 +29,24 @@ func openContentLink(m *Messaging, service *spaces.Config) (*contentlink.Hub, er
 	if cluster != nil {
 		cfg.Peers = func() (peers []http.RoundTripper) {
 			for _, n := range cluster.ListPeers() {
-				peers = append(peers, cluster.Links.Transport(n.ID))
+				peers = append(peers, member.NewPeerTransport(cluster, n.ID))
 			}
 			return peers
 		}
+		cfg.Registry = &contentlink.Registry{Database: service.Database, Node: string(cluster.Links.Self()), ListDown: func() (names []string) {
+			for _, n := range cluster.Members.List() {
+				if !n.Reachable() {
+					names = append(names, string(n.ID))
+				}
+			}
+			return names
+		}}
 	}
 	hub := contentlink.NewHub(cfg)
 	if cluster != nil {
 		cluster.Links.Handle(contentlink.PeerPattern, hub.PeerHandler())
+		cluster.Redundancy.AddCheck(hub.CheckRedundancy)
+		m.AddExclusiveTask("content registry", hub.RegisterServices)
 	}
 	index.Register(&hub.Core, service.Database)
 	contentlink.HandleTunnel(&hub.Core, contentlink.KMSTunnel, m.relayKMS)

@@ -114,15 +114,22 @@ func CheckApproval(ctx context.Context, socket string, dialKMS connectorauth.Dia
 	if len(own) == 0 {
 		return "", errNoConnector
 	}
-	c := caller{endpoint: own[0], dialKMS: dialKMS}
-	_, err := c.begin(ctx, request{Offer: &sealedFileKey{Participant: "doctor"}})
+	err := own[0].requestCertificate(ctx, dialKMS)
 	if errors.Is(err, errNotApproved) {
 		_, remedy, _ = strings.Cut(err.Error(), "; ")
 		return remedy, nil
-	} else if err == nil {
-		c.conn.close()
 	}
 	return "", err
+}
+
+// requestCertificate returns nil if the KMS certifies the connector.
+func (e *endpoint) requestCertificate(ctx context.Context, dialKMS connectorauth.Dialer) error {
+	c := caller{endpoint: e, dialKMS: dialKMS}
+	_, err := c.begin(ctx, request{Offer: &sealedFileKey{Participant: "doctor"}})
+	if err == nil {
+		c.conn.close()
+	}
+	return err
 }
 
 // caller makes the calls of one connection to a connector.

@@ -72,6 +72,7 @@ type endpoint struct {
 	key       string // its public key in hex; empty for an older connector, which makes no videos
 	transport http.RoundTripper
 	path      string // of its sessions
+	remote    string // address of one that has dialed in to this node
 }
 
 // NewHub returns a Hub, which must be closed.
@@ -98,8 +99,11 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer link.Close()
 	e, err := openDialedIn(h.lifetime, link)
-	if err != nil || !h.addDialedIn(e) {
+	if err != nil {
 		return // the connector reconnects
+	}
+	if e.remote = r.RemoteAddr; !h.addDialedIn(e) {
+		return
 	}
 	if h.cfg.Connected != nil {
 		h.cfg.Connected()

@@ -22,7 +22,7 @@ const restartTimeout = time.Minute
 
 // Cluster is `sotto ctl cluster`.
 type Cluster struct {
-	Status    clusterStatus    `cmd:"" default:"1" help:"Show the nodes, and whether meetings would survive the loss of one."`
+	Status    clusterStatus    `cmd:"" default:"1" help:"Show the nodes, whether meetings would survive the loss of one, and each single point of failure."`
 	Init      clusterInit      `cmd:"" help:"Create a cluster with this node as its first member. The node may be stopped or running."`
 	Token     clusterToken     `cmd:"" help:"Print a single-use token that admits one node. This node must be running when it is used."`
 	Join      clusterJoin      `cmd:"" help:"Join a cluster and copy its secrets. The node may be stopped or running."`
@@ -42,11 +42,7 @@ func (clusterStatus) Run(c *ctl.Client) error {
 		}
 		fmt.Fprintf(w, "Cluster %s, as seen by node %s\n\n", s.ID, s.Node)
 		printNodes(w, s.Nodes)
-		verdict := "N+1 does not hold"
-		if s.Redundant {
-			verdict = "N+1 holds"
-		}
-		fmt.Fprintf(w, "\n%s; %s.\n", verdict, s.Redundancy)
+		printRedundancy(w, s)
 	})
 }
 

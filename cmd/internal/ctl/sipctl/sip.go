@@ -127,7 +127,7 @@ type (
 func (sipStatus) Run(c *client) error {
 	return showSIP(c, func(w io.Writer, list sipapi.GatewayList) {
 		if len(list.Gateways) == 0 {
-			fmt.Fprintln(w, "no SIP gateway is connected to this node")
+			fmt.Fprintln(w, "no SIP gateway is connected")
 			return
 		}
 		fmt.Fprintln(w, "GATEWAY\tUDP/TCP\tTLS\tCALLS\tSTARTED")

@@ -76,7 +76,7 @@ func examineRunningMember(get func(path string, out any) error) (lines []doctor.
 	if !status.Redundant {
 		redundancy.Status, redundancy.Do = doctor.Warn, "bring back the nodes that are down or draining, or add one; the third may be a witness (cluster.witness_only)"
 	}
-	return append(lines, redundancy)
+	return append(append(lines, redundancy), describeFindings(status)...)
 }
 
 func (m *Member) examineStoppedMember(cfg config.Cluster, version string) []doctor.Line {

@@ -31,6 +31,7 @@ const (
 type LocalService struct {
 	probe *supervisor.Probe // nil: the service is remote
 	stuck atomic.Bool
+	down  atomic.Bool // not ready, for any reason but a seal
 
 	mu    sync.Mutex
 	usage context.Context // ends when the current clients are evicted
@@ -48,6 +49,7 @@ func (s *LocalService) checkReadiness(ctx context.Context) (stuck, sealed bool) 
 	defer cancel()
 	err := s.probe.Check(ctx)
 	reports := func(cause error) bool { return err != nil && strings.Contains(err.Error(), cause.Error()) }
+	s.down.Store(err != nil && !reports(seal.ErrSealed))
 	return err != nil && ctx.Err() != nil || reports(store.ErrNotWritable) || reports(issuer.ErrUnreachable), reports(seal.ErrSealed)
 }
 

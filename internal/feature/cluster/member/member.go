@@ -30,6 +30,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -63,6 +64,8 @@ type Member struct {
 
 	Links   *link.Endpoint
 	Members *gossip.Members
+	// Redundancy takes the checks of features for single points of failure.
+	Redundancy *redundancy.Monitor
 	// loads contribute to this node's load, in order, once per second. Append before Start.
 	loads []func(*node.Load)
 
@@ -121,6 +124,7 @@ func Open(cfg Config) (*Member, error) {
 		Identity: m.identity, Roster: m.roster, Links: m.Links, Socket: m.sockets.udp, FindAddress: m.witness.FindAddress,
 		Load: m.measureLoad, Database: cfg.Database.id, MaxRTT: time.Duration(settings.MaxRTTMs) * time.Millisecond, Log: cfg.Log,
 	})
+	m.Redundancy = redundancy.NewMonitor(m.Links, m.Members.List, m.metrics)
 	m.joins = join.NewServer(join.Config{
 		Dir: dir, Authority: m.identity.Authority(), Members: m.Members, Database: cfg.Database.id, Observe: m.recordJoinRequest, Log: cfg.Log,
 		Grants: func() grant.Authority { return m.Grants },
@@ -229,6 +233,7 @@ func (m *Member) Start() {
 	joins := m.Links.ListenAnonymous(join.Protocol)
 	m.serving.Go("cluster joins", func(ctx context.Context) error { return m.joins.Serve(ctx, joins) })
 	m.serving.Go("cluster events", m.recordEvents)
+	m.serving.Go("redundancy", m.Redundancy.Run)
 	m.serving.Go("node certificate", m.renewal.Run)
 	runGossip := m.Members.Start()
 	m.serving.Go("gossip", func(ctx context.Context) error {

@@ -42,8 +42,9 @@ type PeerServices struct {
 	// First reports whether this node created the cluster, and may therefore create its services.
 	First bool
 
-	links *nodelink.Endpoint
-	peers func() []node.Info
+	member *Member
+	links  *nodelink.Endpoint
+	peers  func() []node.Info
 }
 
 // OpenPeerServices connects to the state that the nodes share in their database. Call its methods
@@ -60,7 +61,7 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 		return nil, errors.Join(err, db.Close())
 	}
 	replays := newProofExchange(sharedstate.NewReplayCache(db, replayCacheTimeout), m.Links, m.ListPeers)
-	p := &PeerServices{Replays: replays, First: first == self, links: m.Links, peers: m.ListPeers}
+	p := &PeerServices{Replays: replays, First: first == self, member: m, links: m.Links, peers: m.ListPeers}
 	purge := sharedstate.NewPurgeJob(db, m.log)
 	m.metrics.ExposeJob(purge)
 	p.AddTask("shared state", func(ctx context.Context) error { return errors.Join(purge.Run(ctx), db.Close()) })
@@ -81,6 +82,7 @@ type forwardedKey struct{}
 // service and probe checks it; both are nil if the service is remote.
 func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, local relay.Dial, probe *supervisor.Probe) *LocalService {
 	protocol, own := "sotto-"+service+"/1", newLocalService(probe)
+	p.member.Redundancy.AddCheck(newServiceCheck(service, own))
 	if local != nil && probe != nil {
 		p.AddTask(service+" readiness", func(ctx context.Context) error {
 			return own.watch(ctx, func(ctx context.Context) bool {
@@ -149,7 +151,8 @@ func (p *PeerServices) dialChannel(ctx context.Context, peer node.ID, protocol s
 	if _, err := channel.Receive(ctx); err != nil {
 		return nil, errors.Join(err, channel.Close())
 	}
-	return channel, nil
+	stop := onPeerFailure(p.member.Members, peer, func() { _ = channel.Close() })
+	return &trackedChannel{channel, func() bool { stop(); return true }}, nil
 }
 
 func serveChannel(ctx context.Context, conn net.Conn, r *relay.Relay, domain string) {
@@ -184,7 +187,7 @@ func (p *PeerServices) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.URL.Path = peerIdentityPrefix + r.URL.Path
 	for _, peer := range p.listPeers() {
-		if response, err := p.links.Transport(peer.ID).RoundTrip(r); err == nil {
+		if response, err := NewPeerTransport(p.member, peer.ID).RoundTrip(r); err == nil {
 			if response.StatusCode == http.StatusOK {
 				return response, nil
 			}

@@ -54,6 +54,7 @@ func Start(group *run.Group, cfg Config) (status http.Handler, _ error) {
 		h.runners = append(h.runners, &serviceRunner{Definition: d, cfg: cfg, env: env, state: stateStarting})
 	}
 	contentlink.ListServices.Handle(&h.requests, h.listServices)
+	contentlink.ListTasks.Handle(&h.requests, h.listTasks)
 	contentlink.Forward.Handle(&h.requests, h.forward)
 	for path, socket := range contentlink.ListSockets(cfg.Dir) {
 		if cfg.ServerURL != "" {
@@ -141,6 +142,15 @@ func (h *host) listServices(context.Context, struct{}) (running wire.Services, e
 		}
 	}
 	return running, nil
+}
+
+func (h *host) listTasks(context.Context, struct{}) (tasks []string, _ error) {
+	for _, r := range h.runners {
+		if r.ListTasks != nil && r.readState() == stateRunning {
+			tasks = append(tasks, r.ListTasks(h.cfg.Dir)...)
+		}
+	}
+	return tasks, nil
 }
 
 func (h *host) forward(ctx context.Context, request contentlink.ForwardedRequest) (wire.ServiceResponse, error) {

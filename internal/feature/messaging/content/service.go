@@ -30,6 +30,8 @@ type Definition struct {
 	Type keyring.Service
 	// New is called each time that consent begins. An error is logged, and New is called again.
 	New func(Env) (Service, error)
+	// ListTasks, if not nil, answers contentlink.ListTasks for the directory of the process.
+	ListTasks func(dir string) []string
 }
 
 // Env is what the host gives a service.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/reversehttp"
 	"github.com/sotto-edge/sotto/internal/run"
 )
@@ -27,7 +28,7 @@ func (h *Hub) DialChild(dir string) func(context.Context) error {
 		for path, socket := range ListSockets(dir) {
 			group.Go(path, func(ctx context.Context) error {
 				return servicelink.KeepDialing(ctx, socket, func(ctx context.Context, conn net.Conn) error {
-					h.Attach(ctx, path, reversehttp.Wrap(conn))
+					h.Attach(ctx, path, redundancy.Local, reversehttp.Wrap(conn))
 					return nil
 				})
 			})

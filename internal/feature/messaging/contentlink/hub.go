@@ -2,7 +2,6 @@ package contentlink
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -37,6 +36,8 @@ const (
 	// ListServices fails with the code unavailable until the process knows which services have consent.
 	ListServices Procedure[struct{}, wire.Services]                = "client/services"
 	Forward      Procedure[ForwardedRequest, wire.ServiceResponse] = "client/request"
+	// ListTasks names what the running services are configured to do in this process alone.
+	ListTasks Procedure[struct{}, []string] = "tasks"
 )
 
 // Config configures a Hub.
@@ -49,7 +50,9 @@ type Config struct {
 	Expected func() bool
 	// Peers returns transports to the PeerHandler of the other nodes; nil on a single node.
 	Peers func() []http.RoundTripper
-	Log   *slog.Logger
+	// Registry remembers the services of each node; nil on a single node.
+	Registry *Registry
+	Log      *slog.Logger
 }
 
 // Stats holds the metrics of a Hub.
@@ -72,8 +75,14 @@ type Hub struct {
 	stop     context.CancelFunc
 	serving  sync.WaitGroup
 
-	mu        sync.Mutex          // also orders serving.Add before Close
-	processes []http.RoundTripper // in the order of connecting
+	mu        sync.Mutex // also orders serving.Add before Close
+	processes []process  // in the order of connecting
+}
+
+// process is a connected content process.
+type process struct {
+	http.RoundTripper
+	remote string // its address; redundancy.Local for the child
 }
 
 // NewHub returns a Hub that serves the feed. Add it to spaces.Config.Publishers, and close it.
@@ -104,12 +113,12 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if conn, err := reversehttp.Accept(w, r); err == nil { // otherwise Accept has answered
-		h.Attach(h.lifetime, r.URL.Path, conn)
+		h.Attach(h.lifetime, r.URL.Path, r.RemoteAddr, conn)
 	}
 }
 
 // Attach runs one connection, CorePath or RequestsPath, until it ends or the context does.
-func (h *Hub) Attach(ctx context.Context, path string, conn *reversehttp.Conn) {
+func (h *Hub) Attach(ctx context.Context, path, remote string, conn *reversehttp.Conn) {
 	defer conn.Close()
 	h.mu.Lock()
 	if h.lifetime.Err() != nil {
@@ -124,12 +133,12 @@ func (h *Hub) Attach(ctx context.Context, path string, conn *reversehttp.Conn) {
 		reversehttp.Serve(ctx, conn, &h.Core)
 		return
 	}
-	process, err := reversehttp.Open(ctx, conn)
+	client, err := reversehttp.Open(ctx, conn)
 	if err != nil {
 		return // the process reconnects
 	}
 	h.mu.Lock()
-	h.processes = append(h.processes, process)
+	h.processes = append(h.processes, process{client, remote})
 	h.mu.Unlock()
 	select {
 	case <-conn.Closed():
@@ -137,7 +146,7 @@ func (h *Hub) Attach(ctx context.Context, path string, conn *reversehttp.Conn) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.processes = slices.DeleteFunc(h.processes, func(p http.RoundTripper) bool { return p == process })
+	h.processes = slices.DeleteFunc(h.processes, func(p process) bool { return p.RoundTripper == client })
 }
 
 // Register adds the operations through which clients reach the services.
@@ -173,61 +182,6 @@ func (h *Hub) PeerHandler() http.Handler {
 		return h.newRoute(false).forward(ctx, in)
 	})
 	return router
-}
-
-// route is the processes and nodes to try, in order.
-type route struct {
-	targets []http.RoundTripper
-	missing bool // an expected process is not connected
-}
-
-func (h *Hub) newRoute(withPeers bool) route {
-	h.mu.Lock()
-	r := route{targets: slices.Clone(h.processes)}
-	h.mu.Unlock()
-	r.missing = len(r.targets) == 0 && h.cfg.Expected()
-	if withPeers && h.cfg.Peers != nil {
-		r.targets = append(r.targets, h.cfg.Peers()...)
-	}
-	return r
-}
-
-func errUnavailable() error {
-	return wire.Errorf(wire.CodeUnavailable, "the content process is not responding; repeat the request")
-}
-
-func (r route) listServices(ctx context.Context, in struct{}) (wire.Services, error) {
-	names := []string{}
-	for _, target := range r.targets {
-		found, err := ListServices.Call(ctx, target, in)
-		names, r.missing = append(names, found.Services...), r.missing || err != nil
-	}
-	if len(names) == 0 && r.missing {
-		return wire.Services{}, errUnavailable()
-	}
-	slices.Sort(names)
-	return wire.Services{Services: slices.Compact(names)}, nil
-}
-
-// forward tries the next target only if a request has certainly not been executed.
-func (r route) forward(ctx context.Context, in ForwardedRequest) (wire.ServiceResponse, error) {
-	for _, target := range r.targets {
-		if len(r.targets) > 1 {
-			found, err := ListServices.Call(ctx, target, struct{}{})
-			if r.missing = r.missing || err != nil; !slices.Contains(found.Services, in.Service) {
-				continue
-			}
-		}
-		response, err := Forward.Call(ctx, target, in)
-		if _, refused := errors.AsType[*wire.Problem](err); err != nil && !refused {
-			err = errUnavailable()
-		}
-		return response, err
-	}
-	if r.missing {
-		return wire.ServiceResponse{}, errUnavailable()
-	}
-	return wire.ServiceResponse{}, wire.NoConsent()
 }
 
 // Stats returns the current metrics.

@@ -21,6 +21,7 @@ import (
 	"net/http"
 	"os/exec"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -101,6 +102,8 @@ type Library struct {
 	queue     *renderQueue
 	exporter  *exporter
 	counters  counters
+
+	uploadFailing atomic.Bool // the last run of the uploader has failed
 }
 
 // New returns a Library. The caller runs its Parts.

@@ -21,6 +21,7 @@ func (u uploader) uploadFinished(ctx context.Context) error {
 	for _, d := range dirs {
 		err = errors.Join(err, u.move(ctx, d))
 	}
+	u.uploadFailing.Store(err != nil)
 	return err
 }
 

@@ -28,8 +28,9 @@ type Stats struct {
 
 // Connector is a connected connector and its answer to a Query.
 type Connector struct {
-	Link string // identifies the connection
-	Node string // for the caller to set
+	Link   string // identifies the connection
+	Remote string // address of the connection
+	Node   string // for the caller to set
 	Status
 }
 
@@ -60,6 +61,7 @@ type Hub struct {
 
 type hubLink struct {
 	id     string
+	remote string
 	conn   *reversehttp.Conn
 	client *http.ClientConn
 }
@@ -98,7 +100,7 @@ func (h *Hub) List(ctx context.Context, q Query) []Connector {
 	for i, l := range links {
 		asking.Go(func() {
 			if l.call(ctx, StatusPath, q, &all[i].Status) == nil {
-				all[i].Link = l.id
+				all[i].Link, all[i].Remote = l.id, l.remote
 			}
 		})
 	}
@@ -146,7 +148,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 		return // Accept has answered
 	}
 	defer conn.Close()
-	l := &hubLink{id: id.New("l_"), conn: conn}
+	l := &hubLink{id: id.New("l_"), remote: r.RemoteAddr, conn: conn}
 	if l.client, err = reversehttp.Open(context.WithoutCancel(r.Context()), conn); err != nil || !h.add(l) {
 		return
 	}

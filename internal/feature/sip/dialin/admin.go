@@ -26,13 +26,14 @@ const (
 // connected gateways, and passes every other request to one of them.
 type sipAdmin struct {
 	token    string
-	gateways func() []http.RoundTripper
+	gateways func() []http.RoundTripper // of all nodes
+	own      func() []http.RoundTripper // of this node
 }
 
-func newAdminAPI(token string, gateways func() []http.RoundTripper) adminaccess.API {
+func newAdminAPI(token string, gateways, own func() []http.RoundTripper) adminaccess.API {
 	// A gateway can enter any meeting that admits callers.
 	readToken := adminaccess.Route{Pattern: "GET /sip/token", Operation: "get-sip-token", Permission: adminaccess.ClusterWrite}
-	return adminaccess.API{Handler: sipAdmin{token, gateways}, Routes: append(sipapi.ListRoutes(), readToken)}
+	return adminaccess.API{Handler: sipAdmin{token, gateways, own}, Routes: append(sipapi.ListRoutes(), readToken)}
 }
 
 // ServeHTTP implements http.Handler.
@@ -140,9 +141,12 @@ func selectGateway(ctx context.Context, gateways []http.RoundTripper, name strin
 // forwardRequest passes a request to one gateway or, if it is about a call, to each until one knows
 // the call.
 func (s sipAdmin) forwardRequest(w http.ResponseWriter, r *http.Request, aboutCall bool) *problem.Problem {
-	gateways := s.gateways()
+	gateways := s.own() // they come first, also if those of other nodes have other databases
+	if len(gateways) == 0 || aboutCall || r.URL.Query().Get("gateway") != "" {
+		gateways = s.gateways()
+	}
 	if len(gateways) == 0 {
-		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "no SIP gateway is connected to this node", "set sip.enabled, or start a gateway with sotto sip")
+		return problem.Coded(http.StatusServiceUnavailable, "unavailable", "no SIP gateway is connected", "set sip.enabled, or start a gateway with sotto sip")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxSIPRequestBytes))
 	if err != nil {

@@ -20,6 +20,7 @@ const (
 
 // clusterGateways lets every node use the SIP gateways that are connected to any node.
 type clusterGateways struct {
+	*peerAdmin
 	hub     *phonelink.Hub
 	routing *member.Routing
 	list    proxy.Procedure[struct{}, phonelink.DialIn]
@@ -37,8 +38,8 @@ type forwardedDial struct {
 	Request phonelink.DialRequest
 }
 
-func newClusterGateways(hub *phonelink.Hub, r *member.Routing) *clusterGateways {
-	c := &clusterGateways{hub: hub, routing: r}
+func newClusterGateways(hub *phonelink.Hub, m *member.Member, r *member.Routing) *clusterGateways {
+	c := &clusterGateways{peerAdmin: newPeerAdmin(hub, m, r), hub: hub, routing: r}
 	c.list = proxy.NewProcedure(r.Proxy, "sip-gateways", func(context.Context, struct{}) (phonelink.DialIn, error) { return hub.DialIn(), nil })
 	c.dial = proxy.NewProcedure(r.Proxy, "sip-dial", c.serveDial)
 	c.ring = proxy.NewProcedure(r.Proxy, "sip-ringing", func(_ context.Context, call string) (struct{}, error) {

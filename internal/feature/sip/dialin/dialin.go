@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
@@ -27,6 +28,7 @@ import (
 type gatewaySet interface {
 	phonelink.Dialer
 	DialIn() phonelink.DialIn
+	Gateways() []http.RoundTripper
 }
 
 // Config configures [Open].
@@ -37,6 +39,8 @@ type Config struct {
 	Tokens   *signaling.Tokens
 	Accounts *auth.Accounts  // nil: no identity service
 	Routing  *member.Routing // nil on a single node
+	Cluster  *member.Member  // likewise
+	HasChild bool            // this node runs a gateway
 
 	Activity    *activity.Log
 	Usage       *usage.Recorder
@@ -56,6 +60,8 @@ type Phones struct {
 	cfg      Config
 	hub      *phonelink.Hub
 	gateways gatewaySet // the hub's, and in a cluster those of the other nodes
+	// lastDatabase is that of the gateway that answered last, which shows that telephones are in use.
+	lastDatabase atomic.Pointer[string]
 }
 
 // Open serves the gateways' link.
@@ -63,9 +69,10 @@ func Open(cfg Config) *Phones {
 	p := &Phones{cfg: cfg, Token: phonelink.DeriveToken(cfg.Seed)}
 	p.hub = phonelink.NewHub(phonelink.HubConfig{Token: p.Token, Resolve: p.resolve, Receive: p.receiveEvent, Log: cfg.Log})
 	if p.gateways = p.hub; cfg.Routing != nil {
-		p.gateways = newClusterGateways(p.hub, cfg.Routing)
+		p.gateways = newClusterGateways(p.hub, cfg.Cluster, cfg.Routing)
+		cfg.Cluster.Redundancy.AddCheck(p.checkRedundancy)
 	}
-	p.Admin = newAdminAPI(p.Token, p.hub.Gateways)
+	p.Admin = newAdminAPI(p.Token, p.gateways.Gateways, p.hub.Gateways)
 	signaling.SetTelephony(cfg.Meetings, p)
 	p.AddRoute(p.hub, phonelink.Pattern)
 	p.Close = func() error { p.hub.Close(); return nil }
@@ -73,8 +80,8 @@ func Open(cfg Config) *Phones {
 	return p
 }
 
-// HasGateway reports whether a gateway is connected to this node.
-func (p *Phones) HasGateway() bool { return len(p.hub.Gateways()) > 0 }
+// HasGateway reports whether a gateway is connected to any node.
+func (p *Phones) HasGateway() bool { return len(p.gateways.Gateways()) > 0 }
 
 // resolve issues the ticket of a caller that dials in. It reads only the database, so any node of a
 // cluster can answer. The meeting's node checks again when the caller joins.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/reversehttp"
 	"github.com/sotto-edge/sotto/internal/rpc"
 	"github.com/sotto-edge/sotto/internal/token"
@@ -55,9 +56,10 @@ type Hub struct {
 
 // gateway is one connected gateway.
 type gateway struct {
-	conn   *reversehttp.Conn
-	client *http.ClientConn
-	dialIn DialIn // guarded by the Hub's lock
+	id, remote string
+	conn       *reversehttp.Conn
+	client     *http.ClientConn
+	dialIn     DialIn // guarded by the Hub's lock
 }
 
 // NewHub returns a Hub. The caller closes it.
@@ -119,14 +121,27 @@ func (h *Hub) Dial(ctx context.Context, r DialRequest, ringing func()) error {
 
 // Gateways returns a transport to the Admin handler of each connected gateway, oldest first. Only
 // the path and query of a request's URL matter. The Authorization header is not passed on.
-func (h *Hub) Gateways() []http.RoundTripper {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	transports := make([]http.RoundTripper, len(h.gateways))
-	for i, g := range h.gateways {
-		transports[i] = adminTransport{g.client}
+func (h *Hub) Gateways() (transports []http.RoundTripper) {
+	for _, c := range h.ListConnections() {
+		transports = append(transports, c.Admin)
 	}
 	return transports
+}
+
+// Connection is the link of one gateway.
+type Connection struct {
+	ID, Remote string
+	Admin      http.RoundTripper // as in Gateways
+}
+
+// ListConnections returns the links of the gateways, oldest first.
+func (h *Hub) ListConnections() (list []Connection) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, g := range h.gateways {
+		list = append(list, Connection{g.id, g.remote, adminTransport{g.client}})
+	}
+	return list
 }
 
 // Stats returns the current metrics.
@@ -154,7 +169,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // Accept has answered
 	}
-	ctx, g := context.WithoutCancel(r.Context()), &gateway{conn: conn}
+	ctx, g := context.WithoutCancel(r.Context()), &gateway{id: id.New("l_"), remote: r.RemoteAddr, conn: conn}
 	defer g.conn.Close()
 	if g.client, err = reversehttp.Open(ctx, g.conn); err != nil || !h.add(g) {
 		return

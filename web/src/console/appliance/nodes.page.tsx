@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { Admin } from '../api/schema';
 import { hasPermission } from '../session';
 import {
-  Badge, Button, DataTable, Loaded, Notice, PageHeader, adminPermissions, api, common, confirmAction, definePage, formatNumber, formatPercent, missing, useQuery,
+  Badge, Button, Card, DataTable, Loaded, Notice, PageHeader, adminPermissions, api, common, confirmAction, definePage, formatNumber, formatPercent, missing, useQuery,
 } from '../ui';
 import { t } from './nodes.text';
 
@@ -29,11 +29,24 @@ function NodeActions({ node: { name, state, witnessOnly } }: { node: Node }): VN
   return hasPermission('cluster:write') ? <Button small variant="danger" action="remove" onClick={remove}>{common('remove')}</Button> : null;
 }
 
-function Cluster({ cluster: { member, nodes, redundant, redundancy } }: { cluster: Admin['ClusterStatus'] }): VNode {
+function Findings({ topic, findings }: { topic: 'singlePoints' | 'unobserved'; findings: readonly Admin['RedundancyFinding'][] }): VNode {
+  return (
+    <Card title={t(topic)} description={t(`${topic}Hint`)}>
+      <DataTable label={t(topic)} rows={findings} rowKey={({ found }) => found} empty={t('noFindings')}
+        columns={[
+          { header: t('finding'), cell: ({ found }) => <span lang="en">{found}</span> },
+          { header: t('remedy'), cell: ({ remedy }) => <span lang="en">{remedy.split('`').map((text, i) => (i % 2 ? <code key={i}>{text}</code> : text))}</span> },
+        ]} />
+    </Card>
+  );
+}
+
+function Cluster({ cluster: { member, nodes, redundant, redundancy, singlePoints = [], unobserved = [] } }: { cluster: Admin['ClusterStatus'] }): VNode {
+  const verdict = singlePoints.length > 0 ? 'hasSinglePoints' : 'redundant';
   return (
     <>
       {!member && <Notice title={t('standalone')}>{t('standaloneHint')}</Notice>}
-      {member && <Notice tone={redundant ? 'good' : 'warning'} title={t(redundant ? 'redundant' : 'notRedundant')}>{!redundant && <p lang="en">{redundancy}</p>}</Notice>}
+      {member && <Notice tone={redundant && verdict === 'redundant' ? 'good' : 'warning'} title={t(redundant ? verdict : 'notRedundant')}>{!redundant && <p lang="en">{redundancy}</p>}</Notice>}
       <DataTable label={t('title')} rows={nodes} rowKey={(node) => node.name} empty={t('empty')}
         columns={[
           { header: t('node'), kind: 'nowrap', cell: (node) => <><strong>{node.name}</strong> {node.self && <Badge>{t('self')}</Badge>} {node.witnessOnly && <Badge>{t('witness')}</Badge>}</> },
@@ -46,6 +59,8 @@ function Cluster({ cluster: { member, nodes, redundant, redundancy } }: { cluste
           { header: t('version'), cell: (node) => node.version || missing },
         ]}
         actions={member ? (node) => <NodeActions node={node} /> : undefined} />
+      {member && <Findings topic="singlePoints" findings={singlePoints} />}
+      {member && <Findings topic="unobserved" findings={unobserved} />}
     </>
   );
 }

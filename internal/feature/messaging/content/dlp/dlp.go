@@ -10,6 +10,7 @@ package dlp
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -26,12 +27,20 @@ const (
 )
 
 // Definition is the DLP service.
-var Definition = content.Definition{Name: wire.DLPService, Type: keyring.DLP, New: func(env content.Env) (content.Service, error) {
+var Definition = content.Definition{Name: wire.DLPService, Type: keyring.DLP, ListTasks: describeProviders, New: func(env content.Env) (content.Service, error) {
 	s := &service{env: env}
 	// Subscribing here leaves no gap between the report that the service runs and its first check.
 	_, err := s.reload(context.Background())
 	return content.Service{Run: s.run}, err
 }}
+
+func describeProviders(dir string) (names []string) {
+	providers, _ := LoadProviders(dir) // the service logs the error
+	for _, p := range providers {
+		names = append(names, fmt.Sprintf("the DLP provider %q", p.Name))
+	}
+	return names
+}
 
 // service keeps one checker running for each configured provider.
 type service struct {

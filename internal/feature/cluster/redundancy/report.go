@@ -1,0 +1,137 @@
+// Package redundancy finds the single points of failure of a cluster.
+//
+// Features register a [Check] with the node's [Monitor]. [Monitor.Assess] runs the checks on all
+// nodes and merges their reports.
+//
+// Guarantees:
+//   - An instance of a service counts only if its node has reported it for this assessment.
+//   - A node that gives no complete report is itself a finding.
+package redundancy
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+)
+
+// Kind classifies a finding.
+type Kind string
+
+// The kinds of findings. Balancer and Bucket are only ever unobserved.
+const (
+	Nodes      Kind = "nodes"
+	Meetings   Kind = "meetings"
+	Zone       Kind = "zone"
+	Database   Kind = "database"
+	KMS        Kind = "kms"
+	Identity   Kind = "identity"
+	Content    Kind = "content"
+	Recorder   Kind = "recorder"
+	Recordings Kind = "recordings"
+	Streaming  Kind = "streaming"
+	SIP        Kind = "sip"
+	Balancer   Kind = "balancer"
+	Bucket     Kind = "bucket"
+)
+
+// singlePointKinds are the labels of the metric.
+var singlePointKinds = []Kind{Nodes, Meetings, Zone, Database, KMS, Identity, Content, Recorder, Recordings, Streaming, SIP}
+
+// Check adds what this node knows to a report. It must return when the context ends.
+type Check func(context.Context, *Report)
+
+// Service is a function that must work on two machines. Nodes identify it by Kind and Name.
+type Service struct {
+	Kind   Kind
+	Name   string // the subject of a sentence, such as "the KMS"
+	Remedy string
+	// Instances has the remote address of each working instance, or Local. It is empty if the service
+	// is in use but does not work on this node.
+	Instances []string
+}
+
+// Local is the address of an instance on the node's own machine.
+const Local = ""
+
+// Report holds the facts of one node. Nodes exchange it as JSON.
+type Report struct {
+	// Interactive means that an operator waits for the result. Otherwise a check should reuse facts
+	// that are expensive to obtain, or whose query is audited.
+	Interactive bool `json:"-"`
+
+	Services                 []Service
+	SinglePoints, Unobserved []admin.RedundancyFinding
+}
+
+// AddService reports a service that is in use. Repeated calls add instances.
+func (r *Report) AddService(s Service) { r.Services = append(r.Services, s) }
+
+// AddSinglePoint reports a single point of failure. Equal findings of several nodes are merged.
+func (r *Report) AddSinglePoint(kind Kind, found, remedy string) {
+	r.SinglePoints = append(r.SinglePoints, admin.RedundancyFinding{Kind: string(kind), Found: found, Remedy: remedy})
+}
+
+// AddUnobserved reports a dependency whose redundancy the node cannot determine.
+func (r *Report) AddUnobserved(kind Kind, found, remedy string) {
+	r.Unobserved = append(r.Unobserved, admin.RedundancyFinding{Kind: string(kind), Found: found, Remedy: remedy})
+}
+
+func (r *Report) addReport(other Report) {
+	r.Services = append(r.Services, other.Services...)
+	r.SinglePoints, r.Unobserved = append(r.SinglePoints, other.SinglePoints...), append(r.Unobserved, other.Unobserved...)
+}
+
+// mergeReports returns the sorted findings of all nodes, and one for each service that works on
+// fewer than two machines. reports is parallel to nodes.
+func mergeReports(nodes []node.Info, reports []Report) (all Report) {
+	machines := map[string][]string{} // by kind and name of the service
+	for i, r := range reports {
+		all.addReport(r)
+		for _, s := range r.Services {
+			for _, address := range s.Instances {
+				if name := nameMachine(nodes, nodes[i].ID, address); !slices.Contains(machines[s.key()], name) {
+					machines[s.key()] = append(machines[s.key()], name)
+				}
+			}
+		}
+	}
+	for _, s := range all.Services {
+		switch names := machines[s.key()]; len(names) {
+		case 0:
+			all.AddSinglePoint(s.Kind, s.Name+" works on no machine", s.Remedy)
+		case 1:
+			all.AddSinglePoint(s.Kind, s.Name+" works only on "+names[0], s.Remedy)
+		}
+	}
+	return Report{SinglePoints: sortFindings(all.SinglePoints), Unobserved: sortFindings(all.Unobserved)}
+}
+
+func (s Service) key() string { return string(s.Kind) + " " + s.Name }
+
+// nameMachine returns the same name for all instances on one machine, whichever node they use.
+func nameMachine(nodes []node.Info, reporter node.ID, address string) string {
+	remote, err := netip.ParseAddrPort(address)
+	addr := remote.Addr().Unmap()
+	if err != nil || addr.IsLoopback() {
+		return "node " + string(reporter)
+	}
+	matches := func(a netip.AddrPort) bool { return a.Addr().Unmap() == addr }
+	for _, n := range nodes {
+		if matches(n.Link) || slices.ContainsFunc(n.Media, matches) {
+			return "node " + string(n.ID)
+		}
+	}
+	return "the machine at " + addr.String()
+}
+
+func sortFindings(findings []admin.RedundancyFinding) []admin.RedundancyFinding {
+	compare := func(a, b admin.RedundancyFinding) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Found, b.Found))
+	}
+	slices.SortStableFunc(findings, compare)
+	return slices.CompactFunc(findings, func(a, b admin.RedundancyFinding) bool { return compare(a, b) == 0 })
+}
