@@ -4,6 +4,7 @@
 package bucket
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -86,6 +87,15 @@ func (b *Bucket) Upload(ctx context.Context, dir, source string) error {
 func (b *Bucket) Put(ctx context.Context, dir, name, source string) error {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", PartSize: partBytes, NumThreads: 1}
 	if _, err := b.Client.FPutObject(ctx, b.Bucket, path.Join(b.Prefix, dir, name), source, options); err != nil {
+		return fmt.Errorf("bucket: put %s/%s: %w", dir, name, err)
+	}
+	return nil
+}
+
+// PutBytes stores a file from memory.
+func (b *Bucket) PutBytes(ctx context.Context, dir, name string, content []byte) error {
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true}
+	if _, err := b.Client.PutObject(ctx, b.Bucket, path.Join(b.Prefix, dir, name), bytes.NewReader(content), int64(len(content)), options); err != nil {
 		return fmt.Errorf("bucket: put %s/%s: %w", dir, name, err)
 	}
 	return nil

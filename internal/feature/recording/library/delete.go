@@ -62,6 +62,13 @@ func (l *Library) deleteRecording(ctx context.Context, part string, e Event) err
 		if err := checkHolds(tx, l.cfg.Accounts, d.Recording, all.Owner()); err != nil {
 			return err
 		}
+		for _, p := range all.ListParts() {
+			if l.cfg.Bucket != nil && p.OnDisk && p.Node != l.cfg.Node { // so that any node removes its journal
+				if err := catalog.MarkInBucket(tx, p.ID); err != nil {
+					return err
+				}
+			}
+		}
 		return catalog.DeleteRecording(tx, d.Recording)
 	})
 	switch e.Name = "recording.deleted"; {

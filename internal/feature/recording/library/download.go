@@ -133,5 +133,10 @@ func (l *Library) readFiles(ctx context.Context, p Part, visit visitFunc) error 
 	if p.Node != l.cfg.Node {
 		return l.peers.fetchFiles(ctx, p, visit)
 	}
+	if l.cfg.Bucket != nil && !l.storage.isOnDisk(p.ID) {
+		if found, err := l.journals.readFiles(ctx, p.ID, visit); found || err != nil {
+			return err
+		}
+	}
 	return l.storage.readFiles(ctx, p.ID, visit)
 }

@@ -98,6 +98,7 @@ func (v *inventory) scan(ctx context.Context, force bool) error {
 
 // registerPart is called with v.scanning held.
 func (v *inventory) registerPart(ctx context.Context, p Part) error {
+	p.Journaled = v.journals.isCurrent(p.ID)
 	description, err := json.Marshal(p)
 	previous, known := v.registered[p.ID]
 	if err != nil || previous == string(description) {
@@ -214,7 +215,9 @@ func (v *inventory) removeDeleted(ctx context.Context) error {
 			if !bucketWorks {
 				continue
 			}
-			failure = v.cfg.Bucket.Remove(ctx, d.ID)
+			if failure = v.journals.remove(ctx, d.ID); failure == nil {
+				failure = v.cfg.Bucket.Remove(ctx, d.ID)
+			}
 			if bucketWorks = failure == nil; bucketWorks {
 				failure = v.update(ctx, func(tx *store.Tx) error { return catalog.MarkRemovedFromBucket(tx, d.ID) })
 			} else {

@@ -101,6 +101,7 @@ type Library struct {
 	inventory *inventory
 	queue     *renderQueue
 	exporter  *exporter
+	journals  journals
 	counters  counters
 
 	uploadFailing atomic.Bool // the last run of the uploader has failed
@@ -111,6 +112,7 @@ func New(cfg Config) *Library {
 	l := &Library{cfg: cfg, database: database{cfg.Database}, peers: peerClient{cfg.Cluster}, index: index{dir: cfg.Directory}, storage: storage{cfg.Directory, cfg.Bucket}}
 	l.states = stateResolver{hasBucket: cfg.Bucket != nil, hasRenderer: cfg.Renderer != nil}
 	l.inventory, l.queue, l.exporter = newInventory(l), newRenderQueue(l), newExporter(l)
+	l.journals.library = l
 	l.Intake = &Intake{database: l.database, directory: cfg.Directory, inventory: l.inventory, queue: l.queue}
 	l.Close = func() error { l.exporter.close(); return nil }
 	if cfg.Directory == "" {
@@ -123,6 +125,9 @@ func New(cfg Config) *Library {
 	}
 	if cfg.Bucket != nil {
 		addJob(l, "recording_upload", pollInterval, uploader{l}.uploadFinished)
+		if cfg.Cluster != nil {
+			addJob(l, "recording_journal", journalInterval, l.journals.copyRunning)
+		}
 	}
 	addJob(l, "recording_retention", retentionInterval, l.deleteExpired)
 	return l
@@ -192,7 +197,8 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	for _, d := range registered {
 		byID[d.ID] = d
 		var p Part
-		if d.InBucket && l.cfg.Bucket != nil && json.Unmarshal([]byte(d.Description), &p) == nil && validID.MatchString(p.ID) {
+		if l.cfg.Bucket != nil && json.Unmarshal([]byte(d.Description), &p) == nil && (d.InBucket || p.Journaled) && validID.MatchString(p.ID) {
+			p.Running = p.Running && time.Since(d.Ended) < silenceTimeout
 			p.Node, p.InBucket, p.NoFFmpeg = l.cfg.Node, true, noFFmpeg
 			parts = append(parts, p)
 		}

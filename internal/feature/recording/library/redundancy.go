@@ -14,7 +14,7 @@ func NewRedundancyCheck(l *Library) redundancy.Check {
 		case l.cfg.Directory == "":
 		case l.cfg.Bucket == nil:
 			r.AddSinglePoint(redundancy.Recordings, "each recording is stored only on the disk of its node", "set recording.bucket on every node")
-		case l.uploadFailing.Load():
+		case l.uploadFailing.Load() || l.journals.failing.Load():
 			r.AddSinglePoint(redundancy.Recordings, fmt.Sprintf("node %s cannot copy its recordings to the bucket", l.cfg.Node),
 				"look for \"maintenance of recordings failed\" in its log")
 		}

@@ -59,13 +59,19 @@ func (u uploader) isNeededOnDisk(ctx context.Context, d catalog.Directory) (need
 
 func (u uploader) upload(ctx context.Context, d catalog.Directory) error {
 	videos := u.storage.listVideos(d.ID)
-	failure := u.cfg.Bucket.Upload(ctx, d.ID, u.storage.locate(d.ID))
+	failure := u.journals.repairInterrupted(ctx, d.ID)
+	if failure == nil {
+		failure = u.cfg.Bucket.Upload(ctx, d.ID, u.storage.locate(d.ID))
+	}
 	if failure != nil && !errors.Is(failure, os.ErrNotExist) {
 		u.counters.bucketErrors.Add(1)
 	} else if failure == nil && !d.InBucket {
 		u.counters.uploads.Add(1)
 	}
-	return errors.Join(failure, u.recordUpload(ctx, d.ID, videos, failure == nil))
+	if err := errors.Join(failure, u.recordUpload(ctx, d.ID, videos, failure == nil)); err != nil {
+		return err
+	}
+	return u.journals.remove(ctx, d.ID)
 }
 
 // addVideo stores the unencrypted video of a recording whose last part is only in the bucket.
