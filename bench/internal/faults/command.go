@@ -17,15 +17,16 @@ import (
 
 // Command is `sotto bench failover`.
 type Command struct {
-	Fault        string        `default:"kill" enum:"kill,cut,stop,drain,upgrade,none" help:"What happens to the node that owns the meetings: kill (SIGKILL), cut (its link), stop (SIGSTOP for 5 s), drain, upgrade (in place), or none, which measures the CPU cost of replication and counts false takeovers."`
-	Sessions     int           `default:"12" help:"Number of clients on the node."`
-	Participants int           `default:"4" help:"Number of clients per meeting."`
-	Light        bool          `help:"Use cheap clients, for many sessions: one per meeting publishes audio in 60 ms packets, the others only receive, and none sends feedback."`
-	Bitrate      int           `default:"300000" help:"Video bitrate of each client, in bit/s."`
-	Rounds       int           `default:"10" help:"Number of faults. Plain reconnection is measured at most three times."`
-	Duration     time.Duration `default:"20s" placeholder:"D" help:"Length of the measurement with --fault none (default: 20s)."`
-	Saturate     bool          `help:"Run two busy processes per CPU core during the measurement."`
-	NoBaseline   bool          `help:"Skip the comparison with servers that do not form a cluster."`
+	Fault         string        `default:"kill" enum:"kill,cut,stop,drain,upgrade,none" help:"What happens to the node that owns the meetings: kill (SIGKILL), cut (its link), stop (SIGSTOP for 5 s), drain, upgrade (in place), or none, which measures the CPU cost of replication and counts false takeovers."`
+	Sessions      int           `default:"12" help:"Number of clients on the node."`
+	Participants  int           `default:"4" help:"Number of clients per meeting."`
+	Light         bool          `help:"Use cheap clients, for many sessions: one per meeting publishes audio in 60 ms packets, the others only receive, and none sends feedback."`
+	Bitrate       int           `default:"300000" help:"Video bitrate of each client, in bit/s."`
+	Rounds        int           `default:"10" help:"Number of faults. Plain reconnection is measured at most three times."`
+	Duration      time.Duration `default:"20s" placeholder:"D" help:"Length of the measurement with --fault none (default: 20s)."`
+	Saturate      bool          `help:"Run two busy processes per CPU core during the measurement."`
+	SeparateCores bool          `help:"Run the clients on one half of the CPU cores and the servers on the other."`
+	NoBaseline    bool          `help:"Skip the comparison with servers that do not form a cluster."`
 
 	runner.Flags
 }

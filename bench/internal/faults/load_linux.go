@@ -122,6 +122,23 @@ func (l *load) waitForMedia(ctx context.Context, since time.Time) error {
 	return nil
 }
 
+// waitForSignaling waits until every client that has lost its WebSocket has a new one, so that the
+// gaps cover the effect of the resumes on media.
+func (l *load) waitForSignaling(ctx context.Context) error {
+	for _, p := range slices.Concat(l.meetings...) {
+		err := must.Poll(ctx, func() error {
+			if stats := p.Stats(); stats.Resumes+stats.Rejoins == 0 && len(probe.EventsOf[*client.Dropped](p)) > 0 {
+				return fmt.Errorf("%s has not resumed", p.Name)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (l *load) countNegotiations() (offers, rejoins int) {
 	for _, p := range slices.Concat(l.meetings...) {
 		stats := p.Stats()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
 	"time"
 
 	"github.com/sotto-edge/sotto/bench/internal/proc"
@@ -18,6 +19,9 @@ const (
 	stepTimeout = 2 * time.Minute
 	// settleTime is how long media is observed before a fault and after it has recovered.
 	settleTime = 2 * time.Second
+	// From sessionsWithSpread on, clients spread their resumes. They learn the node's load with each heartbeat.
+	sessionsWithSpread = 100
+	heartbeatInterval  = 10 * time.Second
 	// suspension is the length of the fault "stop".
 	suspension = 5 * time.Second
 	// maxBaselineRounds limits the rounds of plain reconnection, which are slow.
@@ -38,13 +42,19 @@ type run struct {
 	*Command
 	progress func(format string, args ...any)
 	result   *result
+	cores    coreSplit
 }
 
 func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ *result, err error) {
 	r := &run{Command: c, progress: progress, result: &result{
 		Bench: "failover", Fault: c.Fault, Sessions: c.Sessions, Participants: c.Participants, Light: c.Light, Saturated: c.Saturate,
-		Namespaces: netns.Inside(), Machine: proc.Here(),
+		Namespaces: netns.Inside(), SeparateCores: c.SeparateCores, Machine: proc.Here(),
 	}}
+	if c.SeparateCores {
+		if r.cores, err = splitCores(); err != nil {
+			return nil, err
+		}
+	}
 	if c.Fault == "none" {
 		err = r.measureSteadyState(ctx)
 	} else {
@@ -57,8 +67,19 @@ func measure(ctx context.Context, c *Command, progress func(string, ...any)) (_ 
 	return r.result, err
 }
 
+func (r *run) startSite(ctx context.Context, clustered bool) (s *site, err error) {
+	err = r.cores.startServers(func() (err error) {
+		s, err = startSite(ctx, r.Command, clustered)
+		return err
+	})
+	if err != nil && s != nil {
+		s.close(ctx, &err)
+	}
+	return s, err
+}
+
 func (r *run) measureRounds(ctx context.Context, clustered bool, n int) (rounds []round, err error) {
-	s, err := startSite(ctx, r.Command, clustered)
+	s, err := r.startSite(ctx, clustered)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +90,7 @@ func (r *run) measureRounds(ctx context.Context, clustered bool, n int) (rounds 
 	}
 	for i := range n {
 		if i > 0 {
-			if err := s.restore(ctx, r.Fault); err != nil {
+			if err := r.cores.startServers(func() error { return s.restore(ctx, r.Fault) }); err != nil {
 				return nil, fmt.Errorf("%s: restore the node: %w", name, err)
 			}
 		}
@@ -92,6 +113,13 @@ func (r *run) measureRound(ctx context.Context, s *site) (outcome round, err err
 	defer l.close(ctx)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout+time.Duration(r.Sessions)*time.Second/4)
 	defer cancel()
+	if r.Sessions >= sessionsWithSpread {
+		if err := runner.Sleep(ctx, heartbeatInterval); err != nil {
+			return outcome, err
+		}
+	}
+	defer deferCollection()()
+	r.progress("all clients receive media; the fault follows in %s", settleTime)
 	stop, err := r.saturateCores()
 	defer stop()
 	start := time.Now()
@@ -104,7 +132,7 @@ func (r *run) measureRound(ctx context.Context, s *site) (outcome round, err err
 	if err := s.inject(ctx, r.Fault); err != nil {
 		return outcome, err
 	}
-	if err := errors.Join(l.waitForMedia(ctx, time.Now()), runner.Sleep(ctx, settleTime)); err != nil {
+	if err := errors.Join(l.waitForMedia(ctx, time.Now()), l.waitForSignaling(ctx), runner.Sleep(ctx, settleTime)); err != nil {
 		return outcome, err
 	}
 	// A node that returns may become a standby, which takes an ICE restart but is no part of the failover.
@@ -120,6 +148,14 @@ func (r *run) measureRound(ctx context.Context, s *site) (outcome round, err err
 	return outcome, nil
 }
 
+// deferCollection keeps this process's garbage collector, which would stall all clients at once, out
+// of a measurement.
+func deferCollection() (restore func()) {
+	previous := debug.SetGCPercent(1000)
+	runtime.GC()
+	return func() { debug.SetGCPercent(previous) }
+}
+
 // measureSteadyState runs the load on a cluster and on a single server at the same time, so that the
 // machine's noise affects both alike.
 func (r *run) measureSteadyState(ctx context.Context) (err error) {
@@ -128,7 +164,7 @@ func (r *run) measureSteadyState(ctx context.Context) (err error) {
 		if !clustered && r.NoBaseline {
 			break
 		}
-		s, startErr := startSite(ctx, r.Command, clustered)
+		s, startErr := r.startSite(ctx, clustered)
 		if startErr != nil {
 			return startErr
 		}

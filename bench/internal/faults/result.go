@@ -13,15 +13,16 @@ import (
 
 // result is the JSON object of the benchmark. The quantiles are over all clients and rounds.
 type result struct {
-	Bench        string       `json:"bench"`
-	Fault        string       `json:"fault"`
-	Sessions     int          `json:"sessions"`
-	Participants int          `json:"participants"`
-	Rounds       int          `json:"rounds"`
-	Light        bool         `json:"light"`
-	Saturated    bool         `json:"saturated"`
-	Namespaces   bool         `json:"namespaces"`
-	Machine      proc.Machine `json:"machine"`
+	Bench         string       `json:"bench"`
+	Fault         string       `json:"fault"`
+	Sessions      int          `json:"sessions"`
+	Participants  int          `json:"participants"`
+	Rounds        int          `json:"rounds"`
+	Light         bool         `json:"light"`
+	Saturated     bool         `json:"saturated"`
+	Namespaces    bool         `json:"namespaces"`
+	SeparateCores bool         `json:"separate_cores"`
+	Machine       proc.Machine `json:"machine"`
 
 	GapP50         float64 `json:"gap_seconds_p50"`
 	GapP99         float64 `json:"gap_seconds_p99"`
@@ -54,11 +55,13 @@ const (
 	targetCPURatio = 1.1
 	// From manySessions on, the target for the gap is targetManySessions.
 	manySessions       = 1000
-	targetManySessions = 0.5
+	targetManySessions = 0.3
+	// targetPlanned is 50 ms plus one interval between video frames.
+	targetPlanned = 0.05 + 1.0/30
 )
 
 // targetGaps holds the targets for the p99 of the gap, in seconds.
-var targetGaps = map[string]float64{"kill": 0.1, "cut": 0.25, "drain": 0.05, "upgrade": 0.05}
+var targetGaps = map[string]float64{"kill": 0.1, "cut": 0.25, "drain": targetPlanned, "upgrade": targetPlanned}
 
 // findTarget returns the target for the p99 of the gap, or 0 if the run has none.
 func (r *result) findTarget() float64 {
