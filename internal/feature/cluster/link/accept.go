@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// After a takeover, one peer may open a link for each of its clients at once.
+	// After a takeover, a peer without shared links may open one for each of its clients at once.
 	maxHandshakesPerSource = 2048
 	maxHandshakeSources    = 256 // members are accepted beyond it
 	acceptRetryDelay       = 100 * time.Millisecond
@@ -35,6 +35,7 @@ func (e *Endpoint) ListenAnonymous(protocol string) net.Listener {
 // Serve accepts links until the context ends or the Endpoint is closed. The port and established
 // links stay open when it returns, and it may be called again.
 func (e *Endpoint) Serve(ctx context.Context) error {
+	defer e.http.refuseStreams()
 	port := e.cfg.Listener
 	port.SetDeadline(time.Time{})
 	interrupted := make(chan struct{})

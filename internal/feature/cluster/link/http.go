@@ -23,29 +23,33 @@ const (
 
 // httpLinks carries HTTP/1.1 between nodes.
 type httpLinks struct {
-	mux    *http.ServeMux
-	server *http.Server
+	mux      *http.ServeMux
+	server   *http.Server
+	accepted sync.Map // the *yamux.Session of each shared link from another node
 
-	mu         sync.Mutex
-	transports map[node.ID]*http.Transport
+	mu    sync.Mutex
+	pools map[node.ID]*pool
 }
 
 type peerKey struct{}
 
 func newHTTPLinks(e *Endpoint) *httpLinks {
-	h := &httpLinks{mux: http.NewServeMux(), transports: map[node.ID]*http.Transport{}}
+	h := &httpLinks{mux: http.NewServeMux(), pools: map[node.ID]*pool{}}
 	h.server = &http.Server{
 		Handler: h.mux, ReadHeaderTimeout: serverIdleTimeout, IdleTimeout: serverIdleTimeout,
 		ErrorLog: slog.NewLogLogger(e.cfg.Log.Handler(), slog.LevelWarn),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			setUserTimeout(c.(*Conn), httpUserTimeout)
-			return context.WithValue(ctx, peerKey{}, c.(*Conn).Peer())
+			if own, ok := c.(*Conn); ok {
+				setUserTimeout(own, httpUserTimeout)
+			}
+			return context.WithValue(ctx, peerKey{}, c.(interface{ Peer() node.ID }).Peer())
 		},
 	}
 	if e.cfg.WrapHandler != nil {
 		h.server.Handler = e.cfg.WrapHandler(h.mux)
 	}
-	l := e.Listen(httpProtocol)
+	l, shared := e.Listen(httpProtocol), e.Listen(sharedProtocol)
+	e.wg.Go(func() { h.serveSharedLinks(shared) })
 	e.wg.Go(func() { h.server.Serve(l) })
 	return h
 }
@@ -54,8 +58,8 @@ func (h *httpLinks) close() {
 	h.server.Close()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, t := range h.transports {
-		t.CloseIdleConnections()
+	for _, p := range h.pools {
+		p.closeIdle()
 	}
 }
 
@@ -72,33 +76,50 @@ func Peer(r *http.Request) node.ID {
 // Transport returns the pooled transport to a node. URLs have the form http://node/path, in which
 // the host is ignored. A request to a lost host fails within about ten seconds; only its context
 // bounds a request to a process that hangs.
-func (e *Endpoint) Transport(to node.ID) http.RoundTripper {
-	e.http.mu.Lock()
-	defer e.http.mu.Unlock()
-	t := e.http.transports[to]
-	if t == nil {
-		t = &http.Transport{
-			MaxIdleConnsPerHost: maxIdleLinks, IdleConnTimeout: clientIdleTimeout, DisableCompression: true,
-			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-				c, err := e.Dial(ctx, to, httpProtocol)
-				if err != nil {
-					return nil, err
-				}
-				setUserTimeout(c, httpUserTimeout)
-				return c, nil
-			},
-		}
-		e.http.transports[to] = t
-	}
-	return t
+func (e *Endpoint) Transport(to node.ID) http.RoundTripper { return e.http.getPool(e, to).requests }
+
+// pool holds the HTTP links to one node.
+type pool struct {
+	requests, streams *http.Transport
+	shared            *streamDialer
 }
 
-// CloseIdle closes the pooled HTTP links to a node, after it has failed or restarted.
+func (h *httpLinks) getPool(e *Endpoint, to node.ID) *pool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if p := h.pools[to]; p != nil {
+		return p
+	}
+	dial := func(ctx context.Context, protocol string) (net.Conn, error) {
+		c, err := e.Dial(ctx, to, protocol)
+		if err != nil {
+			return nil, err
+		}
+		setUserTimeout(c, httpUserTimeout)
+		return c, nil
+	}
+	p := &pool{shared: &streamDialer{dial: dial, dialing: make(chan struct{}, 1)}}
+	p.requests = &http.Transport{
+		MaxIdleConnsPerHost: maxIdleLinks, IdleConnTimeout: clientIdleTimeout, DisableCompression: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, httpProtocol) },
+	}
+	p.streams = &http.Transport{DisableKeepAlives: true, DisableCompression: true, DialContext: p.shared.openStream}
+	h.pools[to] = p
+	return p
+}
+
+func (p *pool) closeIdle() {
+	p.requests.CloseIdleConnections()
+	p.shared.retireLink(nil)
+}
+
+// CloseIdle closes the pooled HTTP links to a node, after it has failed or restarted. A shared link
+// takes no further streams, and closes with its last one.
 func (e *Endpoint) CloseIdle(to node.ID) {
 	e.http.mu.Lock()
-	t := e.http.transports[to]
+	p := e.http.pools[to]
 	e.http.mu.Unlock()
-	if t != nil {
-		t.CloseIdleConnections()
+	if p != nil {
+		p.closeIdle()
 	}
 }

@@ -207,7 +207,7 @@ func (p *Proxy) DialSocket(ctx context.Context, service string, t Target, remote
 	_, err = p.deliver(ctx, t, func(owner node.ID) error {
 		lost, cancel := p.directory.Watch(ctx, t.Room, owner)
 		options := &websocket.DialOptions{
-			HTTPClient: &http.Client{Transport: p.links.Transport(owner)}, HTTPHeader: http.Header{}, Subprotocols: []string{subprotocol},
+			HTTPClient: &http.Client{Transport: p.links.SharedTransport(owner)}, HTTPHeader: http.Header{}, Subprotocols: []string{subprotocol},
 		}
 		setClient(options.HTTPHeader, t, remote, "")
 		conn, resp, err := websocket.Dial(lost, serviceURL(service, &url.URL{Path: "/"}), options)
