@@ -27,7 +27,6 @@ const Protocol = "join"
 
 const (
 	maxRequestSize = 4096
-	maxPending     = 64 // requests in progress
 	requestTimeout = 5 * time.Second
 	redeemTimeout  = 20 * time.Second
 )
@@ -108,6 +107,7 @@ type Stats struct {
 // Server admits nodes.
 type Server struct {
 	cfg     Config
+	waiting waitingList
 	logRate *rate.Limiter
 
 	mu    sync.Mutex
@@ -125,24 +125,18 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer context.AfterFunc(ctx, func() { l.Close() })()
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	pending := make(chan struct{}, maxPending)
 	for {
 		c, err := l.Accept()
 		if err != nil {
 			return nil
 		}
-		select {
-		case pending <- struct{}{}:
-			wg.Go(func() {
-				defer func() { <-pending }()
-				defer c.Close()
-				defer context.AfterFunc(ctx, func() { c.SetReadDeadline(time.Unix(1, 0)) })()
-				s.serveRequest(ctx, c)
-			})
-		default:
-			s.count(&s.stats.Malformed)
-			c.Close()
-		}
+		c.SetDeadline(time.Now().Add(requestTimeout))
+		s.waiting.add(c)
+		wg.Go(func() {
+			defer c.Close()
+			defer context.AfterFunc(ctx, func() { c.SetReadDeadline(time.Unix(1, 0)) })()
+			s.serveRequest(ctx, c)
+		})
 	}
 }
 
@@ -160,9 +154,10 @@ func (s *Server) count(counter *uint64) {
 }
 
 func (s *Server) serveRequest(ctx context.Context, c net.Conn) {
-	c.SetDeadline(time.Now().Add(requestTimeout))
 	var r request
-	if json.NewDecoder(io.LimitReader(c, maxRequestSize)).Decode(&r) != nil || pki.CheckName(r.Name) != nil || !r.Key.Valid() {
+	err := json.NewDecoder(io.LimitReader(c, maxRequestSize)).Decode(&r)
+	s.waiting.remove(c)
+	if err != nil || pki.CheckName(r.Name) != nil || !r.Key.Valid() {
 		s.count(&s.stats.Malformed)
 		_ = json.NewEncoder(c).Encode(response{Error: "malformed join request"})
 		return

@@ -4,12 +4,14 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link/linktest"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/internal/lab/must"
 )
 
 func TestMalformedRequestsAreRefused(t *testing.T) {
@@ -46,5 +48,25 @@ func TestMalformedRequestsAreRefused(t *testing.T) {
 	}
 	if got := s.Stats(); got != (Stats{Malformed: 4, RefusedToken: 1}) {
 		t.Errorf("counted %+v", got)
+	}
+}
+
+func TestIdleLinksDoNotBlockRequests(t *testing.T) {
+	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))(t)
+	s := NewServer(Config{Dir: t.TempDir(), Observe: func(Candidate, string, error) {}, Log: slog.New(slog.DiscardHandler)})
+	go s.Serve(t.Context(), l)
+	var c net.Conn
+	for range maxWaiting + 50 {
+		c = must.Get(net.Dial("tcp", l.Addr().String()))(t)
+		defer c.Close()
+	}
+	io.WriteString(c, `{"name":"b","key":"`+string(pki.NewKey().ID())+`"}`)
+	if got, _ := io.ReadAll(c); !strings.Contains(string(got), "token is unknown") {
+		t.Errorf("got %q", got)
+	}
+	s.waiting.mu.Lock()
+	defer s.waiting.mu.Unlock()
+	if n := len(s.waiting.conns); n > maxWaiting {
+		t.Errorf("%d connections wait", n)
 	}
 }
