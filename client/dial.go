@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"net"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,15 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 		d.first.Store(winner.index)
 	}
 	return winner.Conn, err
+}
+
+// enableResumption returns a copy of cfg, which may be nil, that resumes TLS sessions.
+func enableResumption(cfg *tls.Config) *tls.Config {
+	cfg = cmp.Or(cfg.Clone(), new(tls.Config))
+	if cfg.ClientSessionCache == nil {
+		cfg.ClientSessionCache = tls.NewLRUClientSessionCache(1)
+	}
+	return cfg
 }
 
 // race makes up to n overlapping attempts, one more after each stagger, and returns the first

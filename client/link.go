@@ -31,7 +31,8 @@ type link struct {
 	window     time.Duration // how long the server keeps a disconnected session
 	beat       time.Duration
 	lastSeq    atomic.Int64
-	received   atomic.Int64       // frames read
+	received   atomic.Int64 // frames read
+	spread     resumeSpread
 	suspicions chan time.Duration // requests for a probe, with its timeout
 
 	// writing orders frames on the socket by their ids. It is taken before mu.
@@ -47,6 +48,7 @@ type link struct {
 // call is a request under way.
 type call struct {
 	frame []byte
+	ping  bool
 	reply chan result // takes one
 }
 
@@ -56,7 +58,7 @@ type result struct {
 }
 
 func newLink(s *session) *link {
-	return &link{session: s, pending: map[int64]*call{}, suspicions: make(chan time.Duration, 2)}
+	return &link{session: s, pending: map[int64]*call{}, suspicions: make(chan time.Duration, 2), spread: newResumeSpread()}
 }
 
 // first makes the first request of a connection and reads until its reply, which comes before any event.
@@ -106,6 +108,7 @@ func (l *link) run(ctx context.Context) error {
 		}
 		l.session.log.Info("client: connection lost", slog.Any("error", err))
 		l.session.events.put(&Dropped{Err: err})
+		l.awaitTurn(ctx)
 		attempts, err := l.resume(ctx)
 		if err != nil {
 			return err
@@ -238,6 +241,9 @@ func (l *link) replied(id int64, r wire.Reply) {
 	waiting := l.pending[id]
 	delete(l.pending, id)
 	l.mu.Unlock()
+	if pong, ok := r.(*wire.PingOK); ok {
+		l.spread.set(pong.ResumeSpreadMs)
+	}
 	failure, failed := r.(*wire.Failure)
 	switch {
 	case waiting == nil && failed:
@@ -317,10 +323,13 @@ func (l *link) send(waiting *call, r wire.Request) (int64, error) {
 		return 0, fmt.Errorf("client: %w", err)
 	}
 	waiting.frame = frame
+	_, waiting.ping = r.(*wire.Ping)
 	l.pending[id] = waiting
 	l.mu.Unlock()
 	if conn != nil {
 		l.write(conn, frame) // when it fails the reader sees it too, and resume sends it again
+	} else {
+		l.hurry()
 	}
 	return id, nil
 }

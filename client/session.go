@@ -43,7 +43,7 @@ func newShared(cfg Config, server *url.URL) *shared {
 		base: &url.URL{Scheme: server.Scheme, Host: server.Host}, dialer: newDialer(),
 		events: newQueue[Event](queuedEvents), streams: newQueue[*Stream](queuedStreams), data: make(chan DataMessage, queuedData),
 	}
-	transport := &http.Transport{TLSClientConfig: cfg.TLS, DialContext: cfg.Dial}
+	transport := &http.Transport{TLSClientConfig: enableResumption(cfg.TLS), DialContext: cfg.Dial}
 	if cfg.Dial == nil {
 		transport.DialContext = s.dialer.dial
 	}

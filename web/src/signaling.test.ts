@@ -350,3 +350,31 @@ describe('heartbeat', () => {
     expect([status, lost]).toEqual([[], []]);
   });
 });
+
+describe('on a node with many sessions', () => {
+  async function dropBusy() {
+    const s = await joined();
+    s.signaling.probe(500);
+    FakeSocket.last.answer({ resumeSpreadMs: 1600 });
+    FakeSocket.last.break();
+    return s;
+  }
+
+  test('an idle client waits for its turn without reporting it', async () => {
+    const { status } = await dropBusy();
+    vi.advanceTimersByTime(899);
+    expect([FakeSocket.all.length, status]).toEqual([1, []]);
+    vi.advanceTimersByTime(1);
+    expect([FakeSocket.all.length, status]).toEqual([2, ['resuming']]);
+  });
+
+  test('a request ends the wait', async () => {
+    const { signaling } = await dropBusy();
+    void signaling.request('restart', {});
+    void signaling.request('restart', {});
+    expect(FakeSocket.all.length).toBe(2);
+    FakeSocket.last.open();
+    vi.advanceTimersByTime(1000);
+    expect(FakeSocket.all.length).toBe(2);
+  });
+});

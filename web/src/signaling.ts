@@ -8,7 +8,7 @@
 import { Failure } from './api';
 import { trace } from './trace';
 import { closeCodes, protocolVersion, subprotocol } from './wire';
-import type { ClientRequest, JoinOK, JoinRequest, ReplyTo, ResumeOK, ServerEvent, WireError } from './wire';
+import type { ClientRequest, JoinOK, JoinRequest, PingOK, ReplyTo, ResumeOK, ServerEvent, WireError } from './wire';
 
 /** Why a session is over without our asking. */
 export type Lost = 'expired' | 'replaced' | 'removed' | 'refused';
@@ -55,6 +55,7 @@ const overdueMs = 2000;
 const overdueProbeMs = 2000;
 const stableMs = 1000; // a socket that fails sooner after a resume does not reset the backoff
 const takeoverRetriesMs = [0, 100];
+const longestSpreadMs = 5000;
 const queuedRequests = 64;
 const backoffMs = [300, 1000, 2000, 4000];
 const temporaryCodes: ReadonlySet<string> = new Set(['network', 'internal', 'rate_limited', 'too_many', 'unavailable']);
@@ -90,6 +91,8 @@ export class Signaling {
   private nextId = 1;
   private readonly pending = new Map<number, Pending>();
 
+  private spreadMs = 0; // over which a busy node wants its clients to spread their resumes
+  private awaitingTurn = false;
   private droppedAt = 0;
   private resumedAt = -Infinity;
   private attempt = 0;
@@ -122,6 +125,7 @@ export class Signaling {
         resolve: (reply) => {
           const ok = reply as JoinOK;
           this.seat = ok;
+          this.spreadMs = ok.resumeSpreadMs ?? 0;
           this.enter();
           try {
             this.handler.joined(ok);
@@ -160,12 +164,14 @@ export class Signaling {
       const id = this.nextId++;
       this.pending.set(id, pending);
       if (this.state === 'open') this.send(id, pending);
+      this.hurry();
       this.watchRequests();
     });
   }
 
   /** The network may have changed: retry now, or see whether the socket still lives. */
   nudge(): void {
+    if (this.awaitingTurn) return this.hurry();
     if (this.state === 'resuming') {
       clearTimeout(this.retryTimer);
       this.resume();
@@ -275,6 +281,15 @@ export class Signaling {
     this.droppedAt = Date.now();
     this.timeouts = 0;
     if (this.droppedAt - this.resumedAt > stableMs) this.attempt = 0;
+    this.awaitingTurn = true;
+    if (this.spreadMs <= 0 || this.pending.size > 0) return this.hurry();
+    this.retryTimer = setTimeout(() => this.hurry(), Math.min(this.spreadMs, longestSpreadMs) * (1 + 7 * this.random()) / 8);
+  }
+
+  /** Ends the delay with which an idle client of a busy node resumes. */
+  hurry(): void {
+    if (!this.awaitingTurn || this.state !== 'resuming') return;
+    this.awaitingTurn = false;
     this.handler.status('resuming');
     this.retryLater();
   }
@@ -394,7 +409,11 @@ export class Signaling {
       this.failedProbes = 0;
       this.beat();
     };
-    this.pending.set(id, { body: null, resolve: answered, reject: answered });
+    const resolve = (reply: unknown) => {
+      this.spreadMs = (reply as PingOK).resumeSpreadMs ?? 0;
+      answered();
+    };
+    this.pending.set(id, { body: null, resolve, reject: answered });
     socket.send(JSON.stringify({ id, type: 'ping', lastSeq: this.lastSeq }));
     const wait = () => {
       const received = this.received;
