@@ -122,6 +122,12 @@ func (s *Session) retry(i int, now int64) {
 	s.transmit(p, g, now)
 }
 
+// scaleTakeoverInterval returns the time until a takeover's nomination is repeated. On a shard with
+// many sessions the responses wait behind the other activations, which repetitions would delay further.
+func scaleTakeoverInterval(sessions int) int64 {
+	return min(max(takeoverInterval, int64(sessions)*millisecond/2), 10*takeoverInterval)
+}
+
 // checkInterval is the time between checks of a proven path.
 func (s *Session) checkInterval() int64 {
 	if s.mode == modeStandby {

@@ -314,7 +314,7 @@ func (s *Session) Activate(now int64) error {
 	}
 	s.selectPath(i, now)
 	if !s.role.yielded {
-		s.nominate(i, now, takeoverInterval)
+		s.nominate(i, now, scaleTakeoverInterval(len(s.mux.sessions)))
 	}
 	s.settle(now)
 	return nil

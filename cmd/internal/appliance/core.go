@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/id"
@@ -38,7 +39,7 @@ type core struct {
 
 // openCore opens the HTTPS port, the secrets, the database and the activity log.
 func (a *appliance) openCore(ctx context.Context) (err error) {
-	if a.https, err = openHTTPSPort(a.host, a.ingress); err != nil {
+	if a.https, err = openHTTPSPort(a.host, a.ingress, a.cluster); err != nil {
 		return err
 	}
 	c := &a.core
@@ -100,7 +101,7 @@ type httpsPort struct {
 	publicPort uint16
 }
 
-func openHTTPSPort(h *host, in *ingress) (p httpsPort, err error) {
+func openHTTPSPort(h *host, in *ingress, cluster *member.Member) (p httpsPort, err error) {
 	if err := in.decideACME(h.cfg, h.dir); err != nil {
 		return p, err
 	}
@@ -115,7 +116,11 @@ func openHTTPSPort(h *host, in *ingress) (p httpsPort, err error) {
 	if err != nil {
 		return p, fmt.Errorf("server.listen: %w (%s)", err, doctorHint)
 	}
-	p.mux = tcpmux.New(in.limiter.Wrap(l), tcpmux.Config{TLS: httpserver.TLSConfig(p.cert), TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
+	secure := httpserver.TLSConfig(p.cert)
+	if cluster != nil {
+		cluster.ShareTLSSessions(secure)
+	}
+	p.mux = tcpmux.New(in.limiter.Wrap(l), tcpmux.Config{TLS: secure, TURN: h.cfg.TURN.Enabled && h.cfg.TURN.SharedPorts, ICE: h.cfg.Media.TCP})
 	h.closers.Add(p.mux.Close)
 	obs.Expose(h.metrics, "sotto_port", func() (tcpmux.Stats, error) { return p.mux.Stats(), nil })
 	p.url, p.publicPort = cmp.Or(h.cfg.Server.URL, "https://"+localHostPort(p.mux.Addr())), p.getAddress().Port()

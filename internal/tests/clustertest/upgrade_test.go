@@ -51,6 +51,7 @@ func (f faultySuccessor) Load(_ context.Context, step upgrade.Step, _ []byte) er
 
 func (f faultySuccessor) Perform(_ context.Context, step upgrade.Step) ([]string, error) {
 	if step == upgrade.Step(f) {
+		pauseSuccessor()
 		os.Exit(3)
 	}
 	return nil, nil

@@ -32,6 +32,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/tickets"
 	"github.com/sotto-edge/sotto/internal/grant"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/periodic"
@@ -74,6 +75,7 @@ type Member struct {
 	roster   *roster.File
 	sockets  clusterSockets
 	joins    *join.Server
+	tickets  tickets.Keys
 	activity *activity.Log // nil on a witness-only node
 	routing  *Routing      // nil on a witness-only node
 	replicas *replication

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/replica"
+	"github.com/sotto-edge/sotto/internal/gcdefer"
 	"github.com/sotto-edge/sotto/internal/obs"
 	"github.com/sotto-edge/sotto/internal/run"
 	"github.com/sotto-edge/sotto/sfu"
@@ -25,6 +26,8 @@ type replication struct {
 	drains  *drains
 	running *run.Group // outlives the process's group, because shutdown moves meetings
 
+	arrivals arrivals
+
 	// Nil on a witness-only node.
 	routing *Routing
 	service *signaling.Service
@@ -36,7 +39,8 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 	r := &replication{routing: m.routing}
 	r.manager, err = replica.New(replica.Config{
 		Members: m.Members, Listener: m.Links.Listen(replica.Protocol), Import: r.importCopy, Log: m.log,
-		Database: m.witness,
+		Database:    m.witness,
+		ReserveMove: r.arrivals.reserve,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return m.Links.Dial(ctx, to, replica.Protocol)
 		},
@@ -55,6 +59,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 		signaling.NewHandovers(r.service).SetCluster(r)
 		m.loads = append(m.loads, newLoadMeter(plane).measure, func(l *node.Load) { l.StandbySessions = r.manager.Stats().StandbySessions })
 		r.drains.serveLinks()
+		r.arrivals.serve(r.routing.Proxy)
 	}
 	obs.Expose(m.metrics, "sotto_cluster", func() (replica.Stats, error) { return r.manager.Stats(), nil })
 	m.replicas = r
@@ -76,13 +81,21 @@ func (m *Member) Evacuate() {
 }
 
 // SuspendReplication gives up the protection of this node's meetings, so that the end of this process
-// causes no takeover.
+// causes no takeover, and refuses the meetings of draining nodes.
 func (m *Member) SuspendReplication(ctx context.Context) error {
-	return m.replicas.manager.Suspend(ctx)
+	m.replicas.arrivals.close(ctx)
+	err := m.replicas.manager.Suspend(ctx)
+	if err != nil {
+		m.replicas.arrivals.open()
+	}
+	return err
 }
 
 // ResumeReplication undoes SuspendReplication.
-func (m *Member) ResumeReplication() { m.replicas.manager.Resume() }
+func (m *Member) ResumeReplication() {
+	m.replicas.manager.Resume()
+	m.replicas.arrivals.open()
+}
 
 // StopAnnouncing ends the exchange with the other nodes about meetings, without telling them that
 // any has ended.
@@ -181,6 +194,7 @@ func (s standbyCopy) Update(ctx context.Context, checkpoint []byte) error {
 }
 
 func (s standbyCopy) Activate(ctx context.Context) error {
+	gcdefer.Begin()
 	_, err := s.Standby.Activate(ctx)
 	return err
 }

@@ -57,7 +57,7 @@ type Routing struct {
 
 	// tasks outlives the process's group, so that meetings stay reachable while the node stops.
 	tasks   *run.Group
-	sockets sync.WaitGroup // proxied WebSockets
+	sockets sync.RWMutex // read-locked by each proxied WebSocket
 }
 
 // OpenRouting makes the rooms cluster-wide. A witness-only node does not route.
@@ -82,6 +82,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	})
 	obs.Expose(m.metrics, "sotto_cluster_directory", func() (directory.Stats, error) { return r.directory.Stats(), nil })
 	obs.Expose(m.metrics, "sotto_cluster_proxy", func() (proxy.Stats, error) { return r.Proxy.Stats(), nil })
+	m.exchangeTicketKeys(r)
 	m.routing = r
 	return r
 }
@@ -117,7 +118,8 @@ func (r *Routing) start() {
 // close closes the proxied WebSockets, whose clients resume through another node.
 func (r *Routing) close() error {
 	err := r.tasks.Stop()
-	r.sockets.Wait()
+	r.sockets.Lock()
+	defer r.sockets.Unlock()
 	return err
 }
 

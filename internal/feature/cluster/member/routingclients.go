@@ -46,10 +46,10 @@ func (r *Routing) Route(ctx context.Context, remote string, request wire.Request
 	case socket == nil: // a resume without a meeting is refused, and the join that follows is routed
 		return ws.Route{Local: target.Place || r.Running(target.Room)}, nil
 	}
-	r.sockets.Add(1)
+	r.sockets.RLock() // if close has begun, the socket is lost already
 	return ws.Route{Upstream: socket.Conn, Lost: socket.Lost, Release: func() {
 		socket.Release()
-		r.sockets.Done()
+		r.sockets.RUnlock()
 	}}, nil
 }
 

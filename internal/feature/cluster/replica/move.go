@@ -41,6 +41,9 @@ func (o *owner) tryMove(ctx context.Context) error {
 	case <-time.After(checkpointInterval):
 		return nil
 	}
+	if reserve := o.m.cfg.ReserveMove; reserve != nil && !reserve(ctx, target.info.ID) {
+		return nil
+	}
 	if target.conn.closed() || !o.m.draining.Load() {
 		return nil
 	}

@@ -119,6 +119,8 @@ type Config struct {
 	Dial func(context.Context, node.ID) (net.Conn, error)
 	// Listener accepts connections that have a method Peer() node.ID. Run closes it.
 	Listener net.Listener
+	// ReserveMove, if set, reports whether a node accepts a planned move now.
+	ReserveMove func(context.Context, node.ID) bool
 	// Import creates the standby copy of a meeting.
 	Import func(ctx context.Context, checkpoint []byte) (Standby, error)
 	// Rank returns the nodes that could stand by for a room, best first.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
+	"github.com/sotto-edge/sotto/internal/gcdefer"
 	"github.com/sotto-edge/sotto/internal/oneline"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/sfu"
@@ -118,6 +119,7 @@ func (h *handover) prepare(ctx context.Context) (err error) {
 // moveMeetings freezes all meetings and has the successor continue them. They share their sockets,
 // so they move together. After an error this process serves again.
 func (h *handover) moveMeetings(ctx context.Context) error {
+	gcdefer.Begin()
 	h.cfg.Process.Sockets.Pause()
 	signaling.NewHandovers(h.cfg.Plane.Service).SetClosed(true)
 	h.cfg.Relay.SuspendMediaFilter() // freezing would make it forget the sessions' addresses

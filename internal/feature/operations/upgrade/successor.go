@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	process "github.com/sotto-edge/sotto/internal/control/upgrade"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/cascade"
+	"github.com/sotto-edge/sotto/internal/gcdefer"
 	"github.com/sotto-edge/sotto/internal/oneline"
 	"github.com/sotto-edge/sotto/signaling"
 )
@@ -90,6 +91,7 @@ type succession struct {
 
 // Load implements process.Handler.
 func (s *succession) Load(ctx context.Context, step process.Step, checkpoint []byte) error {
+	gcdefer.Begin()
 	if s.cfg.Plane.Cascade != nil && cascade.IsEdgeCheckpoint(checkpoint) {
 		edge, err := s.cfg.Plane.Cascade.ImportEdge(ctx, checkpoint)
 		if err == nil {
