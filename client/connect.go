@@ -20,6 +20,9 @@ import (
 const (
 	firstDelay   = 50 * time.Millisecond // before the second attempt; the first is made at once
 	longestDelay = 2 * time.Second
+	// partitionDelay replaces longestDelay after a brief refusal. In a partition only one node can
+	// accept the client, and the load balancer may need many attempts to pick it.
+	partitionDelay = 300 * time.Millisecond
 
 	// A resume attempt that times out doubles the timeout of the next.
 	firstResumeTimeout   = 3 * time.Second
@@ -43,6 +46,9 @@ type backoff struct{ delay time.Duration }
 // reports whether the context is still live.
 func (b *backoff) wait(ctx context.Context, err error) bool {
 	b.delay = min(max(2*b.delay, firstDelay), longestDelay)
+	if hint := retryAfter(err); hint > 0 && hint < briefDelay && errors.Is(err, &wire.Error{Code: wire.Unavailable}) {
+		b.delay = min(b.delay, max(hint, partitionDelay))
+	}
 	delay := max(b.delay, retryAfter(err))
 	return run.Sleep(ctx, delay+rand.N(delay/4)) // so that a node's clients do not return in step
 }

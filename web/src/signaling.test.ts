@@ -92,6 +92,18 @@ test('backoff grows, stays in its fifth, and stops at four seconds', () => {
   expect(backoff(3, () => 1)).toBe(4800);
 });
 
+test('a resume that is refused briefly does not back off', async () => {
+  const { lost } = await joined();
+  FakeSocket.last.break();
+  for (let i = 0; i < 30; i++) {
+    await vi.advanceTimersByTimeAsync(300);
+    expect(FakeSocket.last.closed).toBe(false);
+    FakeSocket.last.open();
+    FakeSocket.last.refuse('unavailable', 250);
+  }
+  expect(lost).toEqual([]);
+});
+
 describe('join', () => {
   test('opens with the join request', async () => {
     const { signaling } = setUp();

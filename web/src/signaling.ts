@@ -322,6 +322,8 @@ export class Signaling {
           reject: (failure) => {
             trace('resume refused', failure.code);
             this.detach(1000);
+            // In a partition only one node can accept, and the load balancer may need many attempts to pick it.
+            if (failure.code === 'unavailable' && failure.retryAfterMs > 0 && failure.retryAfterMs < 1000) this.attempt = Math.min(this.attempt, takeoverRetriesMs.length);
             if (isTemporary(failure)) this.retryLater(failure.retryAfterMs);
             else this.end('expired');
           },
