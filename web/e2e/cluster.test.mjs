@@ -60,11 +60,11 @@ http {
 
 /**
  * Starts the nodes, nginx and then the browsers, because Chromium aborts its requests when an interface appears. `call` sends a request
- * to internal/tests/clustertest/rig. With `services`, the nodes run a KMS, and only Chromium starts.
+ * to internal/tests/clustertest/rig. With `services`, the nodes run a KMS, and with `pair` there are two; only Chromium starts then.
  */
-async function startCluster(t, config = '', { services = false } = {}) {
+async function startCluster(t, config = '', { services = false, pair = false } = {}) {
   const rig = spawn(rigBinary, [process.env.SOTTO_BIN ?? join(root, 'bin/sotto'), config, String(services)], {
-    env: { ...process.env, SOTTO_BENCH_NAMESPACE: '1' }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
+    env: { ...process.env, SOTTO_BENCH_NAMESPACE: '1', RIG_PAIR: String(pair) }, stdio: ['pipe', 'pipe', 'inherit'], // run.mjs has set up the namespace
   })
   const exited = once(rig, 'exit')
   const lines = createInterface({ input: rig.stdout })[Symbol.asyncIterator]()
@@ -96,7 +96,7 @@ async function startCluster(t, config = '', { services = false } = {}) {
     await once(socket, 'connect')
     return socket.destroy()
   })
-  ;[cr, ff] = await Promise.all([chromium(), services ? undefined : firefox()])
+  ;[cr, ff] = await Promise.all([chromium(), services || pair ? undefined : firefox()])
   return cluster
 }
 
@@ -169,7 +169,7 @@ async function chatDuring(people, prefix, action) {
 }
 
 /** Kills the owner and checks that nobody renegotiates, rejoins, loses a chat message or changes keys. Returns the killed node. */
-async function killOwner(cluster, room, people, round) {
+async function killOwner(cluster, room, people, round, fault = 'kill') {
   const node = await findOwner(cluster, room)
   await cluster.call('protected', { node })
   const describe = () => Promise.all(people.map(async (p) => {
@@ -179,7 +179,7 @@ async function killOwner(cluster, room, people, round) {
   }))
   const before = await describe()
   const sent = await chatDuring(people, round, async () => {
-    await cluster.call('kill', { node })
+    await cluster.call(fault, { node })
     const { address } = cluster.nodes[await findOwner(cluster, room)]
     for (const p of people.filter((x) => x.page)) await until(`${p.name} uses ${address}`, async () => (await selectedPair(p))?.remote === address)
     await checkMedia(people)
@@ -216,6 +216,22 @@ test('an encrypted meeting of Chromium, Firefox and a Go client survives two kil
   // The third owner still orders the group's commits.
   await cluster.call('leave', { name: 'Bot' })
   assert.notEqual(await sameSecurityCode(people.slice(0, 2)), code)
+  cluster.passed = true
+})
+
+test('with two nodes and the database on a third machine, Chromium keeps its meeting through a power loss', { skip: unless('cluster'), timeout }, async (t) => {
+  const cluster = await startCluster(t, '', { pair: true })
+  assert.equal(Object.keys(cluster.nodes).length, 2)
+  const room = await cluster.call('open')
+  const people = await Promise.all([joinBrowser(cr, cluster, room, 'Ann', 523), joinBrowser(cr, cluster, room, 'Ben', 784)])
+  const code = await sameSecurityCode(people)
+  await checkMedia(people)
+
+  await killOwner(cluster, room, people, 'power', 'power-off')
+  assert.equal(await sameSecurityCode(people), code)
+  const takeover = readFileSync(cluster.nodes[await findOwner(cluster, room)].log, 'utf8').match(/meeting taken over.*\(database\).*/)
+  assert.ok(takeover, 'the database has granted the takeover')
+  t.diagnostic(takeover[0])
   cluster.passed = true
 })
 

@@ -44,7 +44,11 @@ func main() {
 func run(binary, config string, services bool) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	cluster, err := lab.Launch(ctx, lab.Config{Cluster: true, Binary: binary, Nodes: 3, Namespaces: true, NoBalancer: true, Services: services, TOML: config})
+	cfg := lab.Config{Cluster: true, Binary: binary, Nodes: 3, Namespaces: true, NoBalancer: true, Services: services, TOML: config}
+	if os.Getenv("RIG_PAIR") == "true" { // two nodes, and the database on a third machine
+		cfg.Nodes, cfg.Standby = 2, true
+	}
+	cluster, err := lab.Launch(ctx, cfg)
 	if err != nil {
 		return err
 	}
@@ -100,6 +104,8 @@ func (r rig) execute(req request) (any, error) {
 		return nil, node.WaitUntilProtected(ctx, 1)
 	case "kill":
 		return nil, node.Kill()
+	case "power-off":
+		return nil, node.PowerOff()
 	case "start":
 		return nil, errors.Join(node.Start(ctx), r.lab.WaitForMembers(ctx, r.lab.Nodes...))
 	case "stop-database":
