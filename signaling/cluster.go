@@ -52,6 +52,8 @@ const departureMemory = 5 * time.Second
 // transfers tracks the rooms that are arriving at this node or leaving it. The Service's lock
 // guards it.
 type transfers struct {
+	startCheck StartCheck // may be nil; constant
+
 	cluster   Cluster                  // nil on a single node
 	creating  map[string]chan struct{} // closed when the creation has succeeded or failed
 	standbys  map[string]*Standby
@@ -105,6 +107,10 @@ func createRoom(ctx context.Context, s *Service, id string) (*room, *wire.Error)
 		delete(s.transfers.creating, id)
 	}()
 	cluster, since := currentCluster(s), time.Now()
+	organization, err := s.transfers.checkStart(ctx, s.cfg.findRooms(), id)
+	if err != nil {
+		return nil, s.public(err, "check the room's region")
+	}
 	if cluster == nil { // only another process can have the meeting, and no Claim would tell
 		since = since.Add(-departureMemory)
 	} else if err := cluster.Claim(ctx, id); err != nil {
@@ -121,6 +127,7 @@ func createRoom(ctx context.Context, s *Service, id string) (*room, *wire.Error)
 		return nil, refuseMoved()
 	}
 	r := newRoom(s, id)
+	r.admission.guard.organization.Store(organization)
 	r.users, s.rooms[id] = 1, r
 	delete(s.transfers.abandoned, id)
 	s.mu.Unlock()

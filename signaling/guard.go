@@ -1,6 +1,7 @@
 package signaling
 
 import (
+	"sync/atomic"
 	"context"
 	"log/slog"
 	"maps"
@@ -28,6 +29,8 @@ type roomGuard struct {
 
 	allowed   wire.Guard           // the streams that a host has allowed in this meeting
 	approvals map[string]time.Time // expiry, by the holder of a rejoin token
+
+	organization atomic.Pointer[string] // of the origin, for readers without the lock; nil until known
 }
 
 // load reads the room's origin, unless it is known. It takes the room's lock.
@@ -54,6 +57,7 @@ func (g *roomGuard) applyOrigin(o roomOrigin) {
 	g.room.mu.Lock()
 	defer g.room.mu.Unlock()
 	wasGuarded := g.origin.guarded
+	g.organization.Store(new(g.origin.merge(o).organization))
 	if g.origin, g.loaded = g.origin.merge(o), true; g.origin.guarded && !wasGuarded {
 		g.room.sendToAll(everywhere, &wire.GuardChanged{Guard: g.allowed})
 	}
@@ -237,6 +241,7 @@ func (g *roomGuard) capture(extensions map[string]string) {
 // database, because the checkpoint may be from a release that knows none.
 func (g *roomGuard) restore(extensions map[string]string) {
 	g.origin = roomOrigin{extensions[guardedKey] == "true", extensions[organizationKey], extensions[applicationExtension]}
+	g.organization.Store(new(g.origin.organization))
 	g.loaded, g.restored = g.origin != roomOrigin{}, true
 	g.allowed = wire.Guard{Publishers: extensions[publishersKey] == "true", Viewers: extensions[viewersKey] == "true"}
 	g.approvals = map[string]time.Time{}

@@ -18,6 +18,9 @@ type Cluster struct {
 	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 7.5 times as long. Raise it for a cluster that spans continents."`
 
 	CascadeThreshold int `toml:"cascade_threshold" doc:"Participants of one meeting on one node from which further ones are served by other nodes. Participants who connect in another region, or to a full node, are served elsewhere regardless. 0 keeps every meeting on one node."`
+
+	RequireZones string `toml:"require_zones" doc:"Roles of a meeting that must be in other zones than its owner: \"standby\", or \"all\" for the standby and a witness node in a third zone. A meeting for which that is impossible runs without a hot standby, which cluster status reports. Empty only prefers other zones."`
+	StorageRegion string `toml:"storage_region" doc:"Region in which messaging.files_bucket and recording.bucket store their objects. An organization that is pinned to another region cannot upload files, and its recordings stay on the nodes."`
 }
 
 func defaultCluster() Cluster {
@@ -33,7 +36,7 @@ func (c Cluster) validate(wrong func(key, format string, args ...any)) {
 	for _, label := range []struct {
 		key, value string
 		limit      int
-	}{{"cluster.name", c.Name, 63}, {"cluster.region", c.Region, 32}, {"cluster.zone", c.Zone, 32}} {
+	}{{"cluster.name", c.Name, 63}, {"cluster.region", c.Region, 32}, {"cluster.zone", c.Zone, 32}, {"cluster.storage_region", c.StorageRegion, 32}} {
 		if len(label.value) > label.limit || !clusterLabel.MatchString(label.value) {
 			wrong(label.key, "%q: want at most %d letters, digits, dots, hyphens and underscores, starting with a letter or digit", label.value, label.limit)
 		}
@@ -52,6 +55,9 @@ func (c Cluster) validate(wrong func(key, format string, args ...any)) {
 	}
 	if c.Placement != "load" && c.Placement != "entry" {
 		wrong("cluster.placement", "%q: want \"load\" or \"entry\"", c.Placement)
+	}
+	if c.RequireZones != "" && c.RequireZones != "standby" && c.RequireZones != "all" {
+		wrong("cluster.require_zones", "%q: want \"standby\", \"all\" or an empty value", c.RequireZones)
 	}
 	if c.MaxRTTMs < 10 || c.MaxRTTMs > 1000 {
 		wrong("cluster.max_rtt_ms", "%d: want 10 to 1000", c.MaxRTTMs)

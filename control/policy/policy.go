@@ -5,6 +5,7 @@
 package policy
 
 import (
+	"regexp"
 	"errors"
 	"fmt"
 	"slices"
@@ -142,7 +143,10 @@ type Policy struct {
 
 	MinimumEncryption string `json:"minimumEncryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"Weakest end-to-end encryption policy of the organization's rooms and of those that members host; omitted means off. A room that has become required or zero-trust stays so."`
 	SupportAccess     string `json:"supportAccess,omitempty" enum:"off,account,devices" doc:"Metadata that the support role can look up: none, that of the account, or also its devices and times of activity. Omitted means off."`
+	Region string `json:"region,omitempty" maxLength:"32" doc:"Region (cluster.region) to which the organization's meetings, files, recordings and keys are pinned. Omitted means any."`
 }
+
+var regionName = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]{0,31})?$`)
 
 // Default returns the policy of a new organisation.
 func Default() Policy {
@@ -167,6 +171,8 @@ func (p Policy) Check() error {
 		return errors.New("minimumEncryption: want off, preferred, required or zero-trust")
 	case !slices.Contains([]string{"", SupportOff, SupportAccount, SupportDevices}, p.SupportAccess):
 		return errors.New("supportAccess: want off, account or devices")
+	case !regionName.MatchString(p.Region):
+		return errors.New("region: want at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or digit")
 	}
 	return nil
 }

@@ -89,6 +89,7 @@ type (
 		Session  time.Duration  `help:"Time after which a user must sign in again."`
 		Idle     *time.Duration `help:"Idle time after which a device is signed out; 0 means never."`
 		Inactive *int           `name:"inactive-days" help:"Days of inactivity after which an account is disabled; 0 means never."`
+		Region *string `help:"Region to which meetings, files, recordings and keys are pinned; an empty value removes the pin."`
 
 		MinimumEncryption string `help:"Weakest encryption policy of the organization's rooms and of those that members host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
 		SupportAccess     string `help:"Metadata that the support role can look up: off, account, or devices (also devices and times of activity)." enum:",off,account,devices" default:""`
@@ -199,6 +200,7 @@ func showPolicy(p *policy.Policy) func(io.Writer) {
 	return func(w io.Writer) {
 		fmt.Fprintf(w, "sign-up\t%s\nguests\t%t\nmeetings\t%s\nsession\t%s\nidle\t%s\ninactive\t%d days\n", p.SignUp, p.Guests, p.Meetings, p.Session(), p.Idle(), p.InactiveDays)
 		fmt.Fprintf(w, "minimum encryption\t%s\n", cmp.Or(p.MinimumEncryption, "off"))
+		fmt.Fprintf(w, "region\t%s\n", cmp.Or(p.Region, "not pinned"))
 		fmt.Fprintf(w, "support access\t%s\n", cmp.Or(p.SupportAccess, policy.SupportOff))
 	}
 }
@@ -220,6 +222,7 @@ func (v policySet) Run(c *Client) error {
 	p.SignUp, p.Meetings = cmp.Or(v.SignUp, p.SignUp), cmp.Or(v.Meetings, p.Meetings)
 	p.MinimumEncryption = cmp.Or(v.MinimumEncryption, p.MinimumEncryption)
 	p.SupportAccess = cmp.Or(v.SupportAccess, p.SupportAccess)
+	p.Region = *cmp.Or(v.Region, &p.Region)
 	if v.Guests != nil {
 		p.Guests = *v.Guests
 	}

@@ -82,7 +82,7 @@ func (s *Feed) signIssuerDocument(ctx context.Context) (string, error) {
 			if err != nil {
 				return err
 			}
-			out.Policies[o.Domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption, RestrictedFeatures: restricted[o.Domain]}
+			out.Policies[o.Domain] = issuer.Policy{Guests: p.Guests, Meetings: p.Meetings, MinimumEncryption: p.MinimumEncryption, RestrictedFeatures: restricted[o.Domain], Region: p.Region}
 		}
 		return nil
 	})

@@ -16,7 +16,7 @@ const secondsPerHour = 3600;
 
 async function loadPolicy(): Promise<Policy> {
   const policy = await api.get('/v1/policies/{domain}', { path: { domain: await readDomain() } });
-  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', ...policy };
+  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
 }
 
 /** Saves only the members that were changed here, because several cards edit one policy. */
