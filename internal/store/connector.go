@@ -24,20 +24,8 @@ type connector struct {
 }
 
 func newConnector(cfg *pgconfig.Config, pooled bool) *connector {
-	first := cfg.Copy()
-	first.Fallbacks = nil
-	hosts := []*pgx.ConnConfig{first}
-	for _, f := range cfg.Fallbacks {
-		if last := hosts[len(hosts)-1]; last.Host == f.Host && last.Port == f.Port { // with or without TLS
-			last.Fallbacks = append(last.Fallbacks, f)
-			continue
-		}
-		host := cfg.Copy()
-		host.Host, host.Port, host.TLSConfig, host.Fallbacks = f.Host, f.Port, f.TLSConfig, nil
-		hosts = append(hosts, host)
-	}
 	c := &connector{cfg: cfg, pooled: pooled}
-	for _, host := range hosts {
+	for _, host := range cfg.SplitHosts() {
 		if !pooled {
 			host.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 				return conn.Exec(ctx, cfg.FormatSession()).Close()

@@ -64,6 +64,7 @@ func Parse(database, application string) (*Config, error) {
 		Timeout: cfg.ConnectTimeout, Control: setUserTimeout(userTimeout),
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 2 * time.Second, Count: 3},
 	}).DialContext
+	c.installFence()
 	return c, nil
 }
 
