@@ -306,6 +306,9 @@ func (w *Watcher) catchUp(ctx context.Context, id string) error {
 		} else if err != nil {
 			return err
 		}
+		if page.ReusedFrom > 0 { // a site promotion has lost the later messages
+			f.Sequence = min(f.Sequence, page.ReusedFrom-1)
+		}
 		for _, m := range page.Messages {
 			latest[m.Sequence] = m
 		}

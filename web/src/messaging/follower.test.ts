@@ -49,6 +49,27 @@ test('after a restore from a backup, messages with reused versions are reported'
   expect(space.timeline().messages.map(({ id }) => id)).toEqual(['m1', 'later']);
 });
 
+test('after a site promotion, lost messages are discarded and reused sequence numbers are new', async () => {
+  const before = { id: 's', domain: 'x', epoch: 1, sequence: 3, version: 3, expired: 0, read: 3, mentioned: 0 } as wire.Space;
+  const later = { ...notice(2, 1002), id: 'later' };
+  let messages = [notice(1, 1), notice(2, 2), notice(3, 3)];
+  const responses: Record<string, unknown> = {
+    '/spaces/s': { ...before, epoch: 1001, sequence: 2, version: 1002, read: 1 },
+    '/spaces/s/changes?limit=200&after=3': { messages: [later], version: 1002, more: false, reusedFrom: 2 },
+  };
+  const transport = { call: async (_: string, path: string) => responses[path] ?? { messages, more: false } } as Transport;
+  const space = new Space({ transport, backend: { account: 'a@x', kms: { listChanges: async () => [] } } as unknown as Backend, changed: () => {} }, before);
+  const reported: [string, boolean][] = [];
+  const follower = new Follower(space, { version: 3, sequence: 3 }, transport, (message, isNew) => reported.push([message.id, isNew]));
+  await space.timeline().loadOlder();
+  messages = [notice(1, 1), later];
+  await follower.receive(later);
+  await space.timeline().loadOlder();
+  expect(reported).toEqual([['later', true]]);
+  expect(space.timeline().messages.map(({ id }) => id)).toEqual(['m1', 'later']);
+  expect(space.info.unread).toBe(1);
+});
+
 test('nothing is encrypted for a direct space at the KMS of a third organization', async () => {
   const writer = new Writer({ transport: {} as Transport, backend: { account: 'a@x', kms: { listChanges: async () => [] } } as unknown as Backend, changed: () => {} }, { id: 's', domain: 'y', peer: 'b@x' } as wire.Space, async () => {});
   await expect(writer.prepare({ purpose: 'message' }, {}, async () => {})()).rejects.toMatchObject({ code: 'foreign_member' });

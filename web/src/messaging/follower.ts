@@ -56,9 +56,15 @@ export class Follower {
   private async catchUp(): Promise<void> {
     const latest = new Map<number, wire.Message>();
     let page: wire.Messages = { messages: [], version: this.position.version, more: true };
+    let kept = Infinity;
     while (page.more) {
       page = await this.transport.call('GET', `/spaces/${this.space.id}/changes?limit=${maxPageSize}&after=${page.version}`);
       for (const message of page.messages) latest.set(message.sequence, message);
+      if (page.reusedFrom) kept = Math.min(kept, page.reusedFrom - 1);
+    }
+    if (kept < Infinity) { // a site promotion may have lost messages, edits and keys
+      this.space.rewind(await this.transport.call<wire.Space>('GET', `/spaces/${this.space.id}`));
+      this.position = { ...this.position, sequence: Math.min(this.position.sequence, kept) };
     }
     await this.apply([...latest.values()].sort((a, b) => a.sequence - b.sequence), page.version);
   }

@@ -62,7 +62,7 @@ export interface Message {
   deletedBy?: string;
 }
 
-export interface Messages { messages: Message[]; version: number; more: boolean }
+export interface Messages { messages: Message[]; version: number; more: boolean; reusedFrom?: number }
 export interface Problem { code?: string; detail?: string }
 
 export type Command =

@@ -5,7 +5,8 @@
 //
 // Guarantees:
 //   - An acknowledged message is durable, and is stored once however often it is repeated.
-//   - Sequence numbers and versions are per space, and are assigned without gaps.
+//   - Sequence numbers and versions are per space, and are assigned without gaps, except for the
+//     versions that [SkipLostChanges] skips.
 //   - Content is accepted only in the epoch for which the sender fetched the key.
 //
 // The member list only routes ciphertext: the KMS decides who gets keys.

@@ -198,7 +198,9 @@ func (s Messages) List(ctx context.Context, actor, space string, r Range) (out w
 // last change.
 func (s Messages) Changes(ctx context.Context, actor, space string, after int64, limit int) (out wire.Messages, err error) {
 	err = s.cfg.view(ctx, actor, space, func(tx *store.Tx, state wire.Space) (err error) {
-		out, err = readChanges(tx, state, actor, after, limit)
+		if out, err = readChanges(tx, state, actor, after, limit); err == nil {
+			out.ReusedFrom, err = findReusedSequence(tx, state, after)
+		}
 		return err
 	})
 	return out, err

@@ -67,7 +67,7 @@ type Space struct {
 	External  bool      `json:"external" doc:"A member belongs to another organization."`
 	Epoch     int64     `json:"epoch" doc:"Increases with each change of the members."`
 	Sequence  int64     `json:"sequence" doc:"Sequence number of the last message."`
-	Version   int64     `json:"version" doc:"Increases by one with each change of a message."`
+	Version   int64     `json:"version" doc:"Increases by one with each change of a message, and by more when the installation moves to another site."`
 	Updated   time.Time `json:"updated" doc:"Time of the last message."`
 	Expired   int64     `json:"expired" doc:"Sequence number up to which messages have expired."`
 
@@ -168,6 +168,8 @@ type Messages struct {
 	Messages []Message `json:"messages" nullable:"false"`
 	Version  int64     `json:"version" doc:"Pass it as after to list later changes."`
 	More     bool      `json:"more"`
+
+	ReusedFrom int64 `json:"reusedFrom,omitempty" doc:"Only in changes. The installation has moved to another site since the requested version: discard your copies, and treat messages from this sequence number on as new."`
 }
 
 // NewMessage is a message to send.

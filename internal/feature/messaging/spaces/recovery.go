@@ -1,0 +1,34 @@
+package spaces
+
+import (
+	"github.com/sotto-edge/sotto/internal/feature/messaging/wire"
+	"github.com/sotto-edge/sotto/internal/store"
+)
+
+// recoverySkip exceeds the number of changes of one space that a replica can lack.
+const recoverySkip int64 = 1 << 24
+
+var (
+	skipVersions     = Domain.Query(`UPDATE msg_space SET version = version + ?, epoch = epoch + ?`)
+	insertRecoveries = Domain.Query(`INSERT INTO msg_recovery (space, version, sequence) SELECT id, version, sequence FROM msg_space`)
+	selectReused     = Domain.Query(`SELECT COALESCE(MIN(sequence) + 1, 0) FROM msg_recovery WHERE space = ? AND version > ?`)
+)
+
+// SkipLostChanges continues all spaces beyond any version and epoch that a client may have seen on a
+// lost primary. Otherwise it would ignore new messages, and encrypt with a key that the KMS has lost.
+// Sequence numbers are used again, because clients count unread messages by them.
+func SkipLostChanges(tx *store.Tx) error {
+	if _, err := tx.Exec(skipVersions, recoverySkip, recoverySkip); err != nil {
+		return err
+	}
+	_, err := tx.Exec(insertRecoveries)
+	return err
+}
+
+// findReusedSequence returns wire.Messages.ReusedFrom for a client that knows a version.
+func findReusedSequence(tx *store.Tx, space wire.Space, known int64) (sequence int64, err error) {
+	if space.Version >= recoverySkip {
+		err = tx.One(selectReused, []any{space.ID, known}, &sequence)
+	}
+	return sequence, err
+}
