@@ -32,6 +32,7 @@ type ctlCommand struct {
 	SIP          sipctl.Commands         `cmd:"" name:"sip" help:"Manage SIP gateways: trunks, routes, the dial-out policy, calls and CDRs."`
 	Cluster      clusterctl.Cluster      `cmd:"" help:"Form a cluster and show its status."`
 	Node         clusterctl.Node         `cmd:"" help:"Manage the nodes of a cluster."`
+	Site         clusterctl.Site         `cmd:"" help:"Move the service to another site."`
 	Activity     operationsctl.Activity  `cmd:"" help:"Show the activity log: admin actions, meeting events, refused requests and failures."`
 	Whip         meetingctl.WHIP         `cmd:"" help:"Manage WHIP and WHEP access."`
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/site"
+	"github.com/sotto-edge/sotto/internal/store/pgconfig"
 )
 
 // The appliance passes these to its child services in the environment, because arguments are public
@@ -24,9 +26,13 @@ var descriptors = []func(cfg config.Config, data string) supervisor.Descriptor{
 // Describe returns the descriptors of all services for an appliance's configuration and data
 // directory, including those that are turned off.
 func Describe(cfg config.Config, data string) (all supervisor.Descriptors) {
+	fence, _ := site.LoadFence(datadir.Cluster(data)) // the appliance reports an error
 	for _, describe := range descriptors {
 		d := describe(cfg, data)
 		d.Env = append(d.Env, LogFormatVariable+"="+cfg.Log.Format, LogLevelVariable+"="+cfg.Log.Level)
+		if fence.Promotion > 0 {
+			d.Env = append(d.Env, pgconfig.FenceVariable+"="+fence.String())
+		}
 		d.Args, d.Env = slices.Clip(d.Args), slices.Clip(d.Env) // readers append to their copies
 		all = append(all, d)
 	}

@@ -89,7 +89,7 @@ type (
 		Session  time.Duration  `help:"Time after which a user must sign in again."`
 		Idle     *time.Duration `help:"Idle time after which a device is signed out; 0 means never."`
 		Inactive *int           `name:"inactive-days" help:"Days of inactivity after which an account is disabled; 0 means never."`
-		Region *string `help:"Region to which meetings, files, recordings and keys are pinned; an empty value removes the pin."`
+		Region   *string        `help:"Region to which meetings, files, recordings and keys are pinned; an empty value removes the pin."`
 
 		MinimumEncryption string `help:"Weakest encryption policy of the organization's rooms and of those that members host: off, preferred, required or zero-trust." enum:",off,preferred,required,zero-trust" default:""`
 		SupportAccess     string `help:"Metadata that the support role can look up: off, account, or devices (also devices and times of activity)." enum:",off,account,devices" default:""`

@@ -162,6 +162,9 @@ func (m *Member) loadMembership(cfg config.Config) (err error) {
 	if err := m.loadFiles(); err != nil {
 		return err
 	}
+	if err := applyStoredFence(m.dir); err != nil {
+		return err
+	}
 	if name := m.identity.Name(); cfg.Cluster.Name != "" && cfg.Cluster.Name != string(name) {
 		return fmt.Errorf("cluster.name is %s, but this data directory belongs to node %s: to rename a node, run `sotto ctl cluster leave` and join again", cfg.Cluster.Name, name)
 	}
@@ -246,6 +249,7 @@ func (m *Member) Start() {
 	})
 	m.serving.Go("cluster links", m.Links.Serve)
 	if m.routing != nil {
+		storeAcceptedFence(m.dir, m.log)
 		m.routing.start()
 	}
 	m.replicas.start(m.witness)
