@@ -1,13 +1,13 @@
 package signaling
 
 import (
-	"sync/atomic"
 	"context"
 	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"

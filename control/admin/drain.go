@@ -25,7 +25,7 @@ type Drain struct {
 	Draining  bool   `json:"draining" doc:"Whether the node refuses new meetings and moves its own to other nodes."`
 	Done      bool   `json:"done" doc:"Whether the node is draining and can be stopped without affecting a meeting."`
 	Meetings  int    `json:"meetings" doc:"Meetings that the node still owns."`
-	Immovable int    `json:"immovable" doc:"Those of the meetings that cannot be moved (PERC). The drain waits for them to end."`
+	Immovable int    `json:"immovable" doc:"Those of the meetings that cannot be moved (PERC, or pinned to a region without another node). The drain waits for them to end."`
 	Sessions  int    `json:"sessions" doc:"Media sessions that the node still serves."`
 	Standby   int    `json:"standby" doc:"Meetings for which the node is still the hot standby."`
 }

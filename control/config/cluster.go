@@ -19,7 +19,7 @@ type Cluster struct {
 
 	CascadeThreshold int `toml:"cascade_threshold" doc:"Participants of one meeting on one node from which further ones are served by other nodes. Participants who connect in another region, or to a full node, are served elsewhere regardless. 0 keeps every meeting on one node."`
 
-	RequireZones string `toml:"require_zones" doc:"Roles of a meeting that must be in other zones than its owner: \"standby\", or \"all\" for the standby and a witness node in a third zone. A meeting for which that is impossible runs without a hot standby, which cluster status reports. Empty only prefers other zones."`
+	RequireZones  string `toml:"require_zones" doc:"Roles of a meeting that must be in other zones than its owner: \"standby\", or \"all\" for the standby and a witness node in a third zone. A meeting for which that is impossible runs without a hot standby, which cluster status reports. Empty only prefers other zones."`
 	StorageRegion string `toml:"storage_region" doc:"Region in which messaging.files_bucket and recording.bucket store their objects. An organization that is pinned to another region cannot upload files, and its recordings stay on the nodes."`
 }
 

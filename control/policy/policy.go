@@ -5,9 +5,9 @@
 package policy
 
 import (
-	"regexp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -143,7 +143,7 @@ type Policy struct {
 
 	MinimumEncryption string `json:"minimumEncryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"Weakest end-to-end encryption policy of the organization's rooms and of those that members host; omitted means off. A room that has become required or zero-trust stays so."`
 	SupportAccess     string `json:"supportAccess,omitempty" enum:"off,account,devices" doc:"Metadata that the support role can look up: none, that of the account, or also its devices and times of activity. Omitted means off."`
-	Region string `json:"region,omitempty" maxLength:"32" doc:"Region (cluster.region) to which the organization's meetings, files, recordings and keys are pinned. Omitted means any."`
+	Region            string `json:"region,omitempty" maxLength:"32" doc:"Region (cluster.region) to which the organization's meetings, files, recordings and keys are pinned. Omitted means any."`
 }
 
 var regionName = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]{0,31})?$`)

@@ -11,6 +11,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -145,7 +146,10 @@ func (r *Relay) client(w http.ResponseWriter, req *http.Request) {
 	}
 	defer r.leave(from)
 	kms, err := r.Reach(req.Context(), req.PathValue("domain"))
-	if err != nil {
+	if refusal := (interface{ ExplainToClient() string })(nil); errors.As(err, &refusal) {
+		http.Error(w, refusal.ExplainToClient(), http.StatusServiceUnavailable)
+		return
+	} else if err != nil {
 		http.Error(w, "no "+r.cfg.Service+" service for this domain is connected", http.StatusServiceUnavailable)
 		return
 	}

@@ -9,13 +9,14 @@ import (
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/servicelink"
 	"github.com/sotto-edge/sotto/internal/datadir"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/unixsock"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
 
 // newKMSRelay returns the relay that carries clients to the KMS, or nil if there is no KMS.
-func newKMSRelay(cfg config.KMS, dir string, log *slog.Logger) (*relay.Relay, error) {
+func newKMSRelay(cfg config.KMS, dir string, pins *residency.Pins, log *slog.Logger) (*relay.Relay, error) {
 	if cfg.Domain == "" {
 		return nil, nil
 	}
@@ -24,7 +25,7 @@ func newKMSRelay(cfg config.KMS, dir string, log *slog.Logger) (*relay.Relay, er
 		return nil, err
 	}
 	r := relay.New(relay.Config{Authorized: authorized, Log: log})
-	r.Beside(cfg.Domain, dialLocalKMS(cfg, dir))
+	r.Beside(cfg.Domain, pins.ConfineKMS(cfg.Domain, dialLocalKMS(cfg, dir)))
 	return r, nil
 }
 

@@ -24,7 +24,7 @@ func (a *appliance) openLibrary() (err error) {
 	cfg := library.Config{
 		Keep: time.Duration(settings.KeepDays) * 24 * time.Hour, Database: a.core.database, Renderer: a.renderer, Executable: run.Executable(),
 		Accounts: library.LoggedAccounts{Log: log, IsUnderHold: retention.IsUserHeld},
-		Audit:    library.NewAudit(log), Log: a.log, Metrics: a.metrics, Credentials: a.meetings.Credentials,
+		Audit:    library.NewAudit(log), Log: a.log, Metrics: a.metrics, Credentials: a.meetings.Credentials, Pins: a.pins,
 	}
 	if a.meetings.Recorder != nil {
 		cfg.Directory, cfg.Available = datadir.Recordings(a.dir, settings.Directory), a.meetings.Recorder.Available
@@ -38,6 +38,7 @@ func (a *appliance) openLibrary() (err error) {
 	peers := &libraryPeers{cluster: a.cluster, routing: a.routing}
 	if a.routing != nil {
 		cfg.Node, cfg.Cluster = string(a.routing.Links.Self()), peers
+		cfg.FindNode = peers.findNode
 	}
 	var callers library.Callers
 	if a.identity != nil {
@@ -69,6 +70,15 @@ type libraryPeers struct {
 func (p *libraryPeers) GatherParts(ctx context.Context, rooms []string) ([]library.Part, error) {
 	lists, err := member.Gather(ctx, p.routing, p.parts, rooms)
 	return slices.Concat(lists...), err
+}
+
+func (p *libraryPeers) findNode(region string) string {
+	for _, n := range p.routing.ListOthers() {
+		if n.Region == region && n.Reachable() {
+			return string(n.ID)
+		}
+	}
+	return ""
 }
 
 func (p *libraryPeers) Transport(to string) http.RoundTripper {

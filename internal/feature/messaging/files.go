@@ -26,6 +26,7 @@ func openFiles(m *Messaging, service *spaces.Config) (*files.Service, error) {
 	s := files.New(files.Config{
 		Database: service.Database, Store: storage, CheckStorage: newStorageCheck(m), Log: m.cfg.Log,
 		AccountQuota: int64(cfg.FilesAccountQuotaBytes), TotalQuota: int64(cfg.FilesTotalQuotaBytes),
+		CheckRegion: func(organization string) error { return m.cfg.Pins.CheckUpload(organization, cfg.FilesBucket != "") },
 	})
 	service.Observers = append(service.Observers, s.Observe)
 	m.policy.preserver.Removers = append(m.policy.preserver.Removers, s.Release)

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/control/usage"
 	"github.com/sotto-edge/sotto/internal/dpop"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/api"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/feature/messaging/federation"
@@ -47,6 +48,7 @@ type Config struct {
 	// OnSignOut registers a function that is called for each device that signs out.
 	OnSignOut func(func(device string))
 	KMS       *relay.Relay
+	Pins      *residency.Pins
 	// Services runs the content process.
 	Services *supervisor.Set
 	Cluster  *member.Member // nil on a single node

@@ -71,8 +71,15 @@ func (c *clusterServers) For(ctx context.Context, p signaling.Principal) ([]wire
 	// The cluster's host name may lead to a load balancer, so it is used only where TLS needs it.
 	own := c.local.network.info.Load()
 	secure := slices.DeleteFunc(slices.Clone(own.clientURLs), func(u string) bool { return !strings.HasPrefix(u, "turns:") })
+	region, err := c.routing.Pins.FindRoomRegion(ctx, p.Room)
+	if err != nil || !c.routing.Pins.AllowsSelf(region) {
+		return nil, err
+	}
+	if others := c.routing.ListOthers(); len(placement.InRegion(others, region)) < len(others) {
+		secure = nil // the host name may lead to another region
+	}
 	servers[0].URLs = slices.Concat(own.URLs, secure)
-	standbys := placement.Standbys(p.Room, c.routing.Members.Self(), c.routing.Members.List())
+	standbys := placement.Standbys(p.Room, c.routing.Members.Self(), placement.InRegion(c.routing.Members.List(), region))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, n := range standbys {

@@ -64,7 +64,7 @@ func describeDrain(d admin.Drain) string {
 	}
 	line := fmt.Sprintf("%s is draining: meetings %d, sessions %d, standby roles %d", d.Node, d.Meetings, d.Sessions, d.Standby)
 	if d.Immovable > 0 {
-		line += fmt.Sprintf("; PERC meetings that must end first: %d", d.Immovable)
+		line += fmt.Sprintf("; pinned or PERC meetings that must end first: %d", d.Immovable)
 	}
 	return line
 }

@@ -29,6 +29,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/sfu/trunk"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling"
@@ -51,6 +52,7 @@ type Members interface {
 type Config struct {
 	Links   *link.Endpoint
 	Members Members
+	Pins    *residency.Pins // may be nil
 	// Threshold is the number of a meeting's endpoints on one node from which further ones are
 	// placed on other nodes. 0 keeps all endpoints on the owner; the node still serves as an edge.
 	Threshold int

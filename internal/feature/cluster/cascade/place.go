@@ -29,7 +29,7 @@ func (m *Media) place(ctx context.Context, room string, o *sfu.JoinOptions) node
 	if mt := m.findMeeting(room); mt != nil {
 		mt.countRemotes(counts)
 	}
-	nodes := slices.Clone(m.cfg.Members.List())
+	nodes := slices.DeleteFunc(slices.Clone(m.cfg.Members.List()), func(n node.Info) bool { return !m.cfg.Pins.AllowsNode(room, n) })
 	m.mu.Lock()
 	nodes = slices.DeleteFunc(nodes, func(n node.Info) bool { return n.ID != m.self && time.Since(m.failedAt[n.ID]) < failurePenalty })
 	m.mu.Unlock()

@@ -85,12 +85,14 @@ type Database interface {
 	Update(ctx context.Context, f func(*store.Tx) error) error
 }
 
-// Config configures a Directory. All fields but HasMorePeers are required.
+// Config configures a Directory. All fields but HasMorePeers and FindRegion are required.
 type Config struct {
 	Members  Members
 	Meetings Meetings
 	Database Database
 	Placer   *placement.Placer
+	// FindRegion returns the region to which a room is pinned, or "".
+	FindRegion func(ctx context.Context, room string) (string, error)
 	// Dial and Listener carry Protocol between authenticated nodes. Run closes the Listener.
 	Dial     func(ctx context.Context, to node.ID) (net.Conn, error)
 	Listener net.Listener
@@ -190,9 +192,15 @@ func (d *Directory) resolveConflict(room string) {
 
 // Locate returns the owner of a room. If the room has none, it chooses one.
 func (d *Directory) Locate(ctx context.Context, room string) (node.ID, error) {
-	return d.resolve(ctx, room, func() (node.ID, error) {
+	return d.resolve(ctx, room, func() (_ node.ID, err error) {
+		var region string
+		if d.cfg.FindRegion != nil {
+			if region, err = d.cfg.FindRegion(ctx, room); err != nil {
+				return "", err
+			}
+		}
 		return d.assign(ctx, room, func() (node.ID, error) {
-			return d.cfg.Placer.Place(room, d.cfg.Members.Self(), d.connectedMembers())
+			return d.cfg.Placer.PlaceInRegion(region, room, d.cfg.Members.Self(), d.connectedMembers())
 		})
 	})
 }

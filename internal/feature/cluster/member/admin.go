@@ -68,6 +68,9 @@ func (a *Admin) ClusterStatus() admin.ClusterStatus {
 		nodes = []node.Info{self}
 	}
 	status.Redundant, status.Redundancy = assessRedundancy(nodes, database)
+	if a.Member != nil {
+		status.Redundant, status.Redundancy = newLocationRules(a.Member).qualifyVerdict(status.Redundant, status.Redundancy)
+	}
 	for _, n := range nodes {
 		status.Nodes = append(status.Nodes, describeNode(n, name))
 	}

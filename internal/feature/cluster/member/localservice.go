@@ -31,7 +31,9 @@ const (
 type LocalService struct {
 	probe *supervisor.Probe // nil: the service is remote
 	stuck atomic.Bool
-	down  atomic.Bool // not ready, for any reason but a seal
+	// excluded is set while the service's organization is pinned to another region.
+	excluded atomic.Bool
+	down     atomic.Bool // not ready, for any reason but a seal
 
 	mu    sync.Mutex
 	usage context.Context // ends when the current clients are evicted
@@ -75,13 +77,17 @@ func (s *LocalService) watch(ctx context.Context, reachPeer func(context.Context
 		case replaceableSince.IsZero():
 			replaceableSince = time.Now()
 		case time.Since(replaceableSince) >= evictAfter:
-			s.mu.Lock()
-			s.evict()
-			s.usage, s.evict = context.WithCancel(context.Background())
-			s.mu.Unlock()
+			s.evictClients()
 		}
 	}
 	return nil
+}
+
+func (s *LocalService) evictClients() {
+	s.mu.Lock()
+	s.evict()
+	s.usage, s.evict = context.WithCancel(context.Background())
+	s.mu.Unlock()
 }
 
 func (s *LocalService) onEviction(f func()) (stop func() bool) {

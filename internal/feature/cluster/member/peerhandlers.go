@@ -37,7 +37,7 @@ func (p *PeerServices) ShareHandler(name string, own *LocalService, local http.H
 
 // findReadyPeer returns a transport to a node that answers a path with 200, or nil.
 func (p *PeerServices) findReadyPeer(ctx context.Context, path string) http.RoundTripper {
-	for _, peer := range p.listPeers() {
+	for _, peer := range p.listPeers("") {
 		transport := NewPeerTransport(p.member, peer.ID)
 		if (rpc.Client{Send: transport.RoundTrip, Timeout: peerServiceTimeout}).Call(ctx, http.MethodGet, "http://node"+path, nil, nil) == nil {
 			return transport

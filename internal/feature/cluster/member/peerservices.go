@@ -15,6 +15,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/dpop"
 	nodelink "github.com/sotto-edge/sotto/internal/feature/cluster/link"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/sharedstate"
 	"github.com/sotto-edge/sotto/internal/store"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -45,6 +47,8 @@ type PeerServices struct {
 	member *Member
 	links  *nodelink.Endpoint
 	peers  func() []node.Info
+	// regionOf has the functions that confine a service to a region, by protocol.
+	regionOf map[string]func() string
 }
 
 // OpenPeerServices connects to the state that the nodes share in their database. Call its methods
@@ -68,9 +72,9 @@ func (m *Member) OpenPeerServices(ctx context.Context, database string) (*PeerSe
 	return p, nil
 }
 
-// listPeers returns some of the other nodes that serve, in random order.
-func (p *PeerServices) listPeers() []node.Info {
-	peers := p.peers()
+// listPeers returns some of the other nodes that serve in a region, or in any for "", in random order.
+func (p *PeerServices) listPeers(region string) []node.Info {
+	peers := placement.InRegion(p.peers(), region)
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
 	return peers[:min(len(peers), maxServicePeers)]
 }
@@ -100,6 +104,8 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 		if local != nil && !avoided {
 			if conn, err := own.trackChannel(local(ctx)); err == nil {
 				return conn, nil
+			} else if errors.As(err, new(residency.KMSError)) {
+				unavailable = err
 			}
 		}
 		if ctx.Value(forwardedKey{}) != nil {
@@ -129,9 +135,23 @@ func (p *PeerServices) ShareChannel(r *relay.Relay, service, domain string, loca
 	return own
 }
 
+// ShareKMS is ShareChannel for the KMS, whose clients reach only instances in its organization's region.
+func (p *PeerServices) ShareKMS(r *relay.Relay, domain string, local relay.Dial, probe *supervisor.Probe, pins *residency.Pins) *LocalService {
+	p.regionOf = map[string]func() string{"sotto-kms/1": func() string { return pins.List()[domain] }}
+	own := p.ShareChannel(r, "kms", domain, pins.ConfineKMS(domain, local), probe)
+	p.AddTask("kms region", func(ctx context.Context) error {
+		return own.evictWhile(ctx, func() bool { return pins.Excludes(domain) })
+	})
+	return own
+}
+
 // dialAnyPeer returns a channel to the service of some other node, or nil.
 func (p *PeerServices) dialAnyPeer(ctx context.Context, protocol string) link.Conn {
-	for _, peer := range p.listPeers() {
+	region := ""
+	if find := p.regionOf[protocol]; find != nil {
+		region = find()
+	}
+	for _, peer := range p.listPeers(region) {
 		if conn, err := p.dialChannel(ctx, peer.ID, protocol); err == nil {
 			return conn
 		}
@@ -186,7 +206,7 @@ func (p *PeerServices) AddFallback(own *LocalService, local http.RoundTripper) h
 func (p *PeerServices) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.URL.Path = peerIdentityPrefix + r.URL.Path
-	for _, peer := range p.listPeers() {
+	for _, peer := range p.listPeers("") {
 		if response, err := NewPeerTransport(p.member, peer.ID).RoundTrip(r); err == nil {
 			if response.StatusCode == http.StatusOK {
 				return response, nil

@@ -24,6 +24,7 @@ import (
 type replication struct {
 	manager *replica.Manager
 	drains  *drains
+	rules   locationRules
 	running *run.Group // outlives the process's group, because shutdown moves meetings
 
 	arrivals arrivals
@@ -36,10 +37,10 @@ type replication struct {
 // Replicate prepares to replicate the meetings of the plane and to hold copies for other nodes. Both
 // arguments are nil on a witness-only node. Nothing is dialed or accepted until [Member.Start].
 func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) {
-	r := &replication{routing: m.routing}
+	r := &replication{routing: m.routing, rules: newLocationRules(m)}
 	r.manager, err = replica.New(replica.Config{
 		Members: m.Members, Listener: m.Links.Listen(replica.Protocol), Import: r.importCopy, Log: m.log,
-		Database:    m.witness,
+		Database: m.witness, AllowStandby: r.rules.acceptStandby, AcceptWitness: r.rules.acceptWitness,
 		ReserveMove: r.arrivals.reserve,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return m.Links.Dial(ctx, to, replica.Protocol)
@@ -56,6 +57,7 @@ func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) 
 	if plane != nil {
 		r.service, r.drains.media, r.routing.replicas, r.routing.plane, m.activity = plane.Service, plane.Node, r, plane, events
 		r.routing.AdvertiseMedia()
+		m.Redundancy.AddCheck(r.rules.newCheck(r.routing.cfg.Settings))
 		signaling.NewHandovers(r.service).SetCluster(r)
 		m.loads = append(m.loads, newLoadMeter(plane).measure, func(l *node.Load) { l.StandbySessions = r.manager.Stats().StandbySessions })
 		r.drains.serveLinks()
@@ -125,7 +127,7 @@ func (r *replication) Claim(ctx context.Context, room string) error {
 
 // Opened implements signaling.Cluster.
 func (r *replication) Opened(ctx context.Context, m *signaling.Meeting) {
-	r.manager.Open(ctx, replicatedMeeting{m})
+	r.manager.Open(ctx, confinedMeeting{replicatedMeeting{m}, r.rules})
 }
 
 // Abandon gives up a meeting that has lost to another one in the same room.

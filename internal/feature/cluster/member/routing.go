@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/control/component"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/directory"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
@@ -16,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/proxy"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/id"
 	"github.com/sotto-edge/sotto/internal/issuer"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -27,12 +29,13 @@ import (
 
 // RoutingConfig configures [Member.OpenRouting].
 type RoutingConfig struct {
-	Placement string // cluster.placement
-	Database  *store.Monitor
-	Rooms     *signaling.Rooms
-	RoomIDs   *id.Rooms
-	Tokens    *signaling.Tokens
-	Accounts  *issuer.Follower // nil: no identity service
+	Settings config.Config
+	Pins     *residency.Pins // nil: no identity service
+	Database *store.Monitor
+	Rooms    *signaling.Rooms
+	RoomIDs  *id.Rooms
+	Tokens   *signaling.Tokens
+	Accounts *issuer.Follower // nil: no identity service
 }
 
 // Routing lets a cluster node accept any client: it places rooms, and passes requests to the nodes
@@ -43,6 +46,7 @@ type Routing struct {
 	Links   *link.Endpoint
 	Members *gossip.Members
 	Proxy   *proxy.Proxy
+	Pins    *residency.Pins // may be nil
 
 	cfg       RoutingConfig
 	placer    placement.Placer
@@ -63,13 +67,14 @@ type Routing struct {
 // OpenRouting makes the rooms cluster-wide. A witness-only node does not route.
 func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	r := &Routing{
-		Links: m.Links, Members: m.Members, cfg: cfg, placer: placement.Placer{PreferEntry: cfg.Placement == "entry"}, log: m.log,
-		tasks: run.NewGroup(context.Background()),
+		Links: m.Links, Members: m.Members, cfg: cfg, placer: placement.Placer{PreferEntry: cfg.Settings.Cluster.Placement == "entry"}, log: m.log,
+		Pins: cfg.Pins, tasks: run.NewGroup(context.Background()),
 	}
 	r.Ready, r.Close = r.checkReady, r.close
 	r.directory = directory.New(directory.Config{
 		Members: r.Members, Meetings: r, Database: cfg.Database, Placer: &r.placer, Listener: r.Links.Listen(directory.Protocol), Log: r.log,
 		HasMorePeers: m.witness.HasMorePeers,
+		FindRegion:   cfg.Pins.FindRoomRegion,
 		Dial: func(ctx context.Context, to node.ID) (net.Conn, error) {
 			return r.Links.Dial(ctx, to, directory.Protocol)
 		},
@@ -152,9 +157,12 @@ func (r *Routing) toRefusal(err error) error {
 	unavailable := func(message string, retryAfter time.Duration) error {
 		return &wire.Error{Code: wire.Unavailable, Message: message, Hint: "try again later", RetryAfterMs: int(retryAfter.Milliseconds())}
 	}
+	var pinned *placement.RegionError
 	switch {
-	case err == nil:
-		return nil
+	case err == nil || errors.As(err, new(*wire.Error)):
+		return err
+	case errors.As(err, &pinned):
+		return r.Pins.Refuse(pinned.Region, "no node there can take a new meeting")
 	case errors.Is(err, placement.ErrOverloaded):
 		return unavailable("the cluster has no capacity for a new meeting", placement.RetryAfter)
 	case errors.Is(err, store.ErrUnavailable):

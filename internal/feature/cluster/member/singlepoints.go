@@ -48,7 +48,7 @@ func newServiceCheck(service string, own *LocalService) redundancy.Check {
 			return
 		}
 		found := s
-		if !own.stuck.Load() && own.probe.Check(ctx) == nil {
+		if !own.stuck.Load() && !own.excluded.Load() && own.probe.Check(ctx) == nil {
 			found.Instances = []string{redundancy.Local}
 		}
 		r.AddService(found)

@@ -52,6 +52,8 @@ type Config struct {
 	Store    blobs.Store
 	// CheckStorage may refuse to store a number of bytes, with a *wire.Problem. The default accepts all.
 	CheckStorage func(bytes int64) error
+	// CheckRegion may refuse the uploads of an organization's accounts and spaces. It may be nil.
+	CheckRegion func(organization string) error
 	// AccountQuota and TotalQuota are in bytes. Zero means no limit.
 	AccountQuota, TotalQuota int64
 	Log                      *slog.Logger

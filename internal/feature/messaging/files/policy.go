@@ -98,6 +98,11 @@ func (s *Service) checkAccess(tx *store.Tx, who Requester, id string, policy set
 		return err
 	}
 	for _, domain := range slices.Compact([]string{wire.DomainOf(who.Account), space.Domain}) {
+		if policy.Name == Uploads.Name && s.cfg.CheckRegion != nil {
+			if err := s.cfg.CheckRegion(domain); err != nil {
+				return wire.Errorf(wire.CodeNoFileStorage, "%s: %v", domain, err)
+			}
+		}
 		rule, err := policy.Read(tx, domain)
 		if err != nil {
 			return err

@@ -63,6 +63,10 @@ func (j *journals) copyRunning(ctx context.Context) error {
 		}
 		if state := j.find(p.ID); state != nil {
 			copying.Go(func() error {
+				if allowed, err := l.cfg.Pins.AllowsBucket(ctx, p.Room); !allowed {
+					state.current.Store(false)
+					return err
+				}
 				err := state.flush(ctx, l.cfg.Bucket, p)
 				if err != nil {
 					l.counters.bucketErrors.Add(1)

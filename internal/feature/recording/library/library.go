@@ -26,6 +26,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/control/component"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/internal/feature/recording/catalog"
 	"github.com/sotto-edge/sotto/internal/obs"
@@ -63,6 +64,10 @@ type Accounts interface {
 
 // Config configures a Library.
 type Config struct {
+	Pins *residency.Pins // may be nil
+	// FindNode returns a running node of a region, or "". It is nil on a single node.
+	FindNode func(region string) string
+
 	Directory string         // empty: this node stores no recordings
 	Available func() int64   // bytes that may still be written there
 	Bucket    *bucket.Bucket // nil: recordings stay on their nodes
@@ -306,6 +311,10 @@ func (l *Library) prepareVideo(ctx context.Context, c chain) (admin.StoredRecord
 	r := c.describe()
 	if r.Video.State != videoNone && r.Video.State != videoFailed {
 		return r, nil
+	}
+	c, err := assignBucketParts(ctx, &l.cfg, c)
+	if err != nil {
+		return r, err
 	}
 	r.Video = admin.RecordingVideoState{State: videoPreparing}
 	if c.last().Node == l.cfg.Node {

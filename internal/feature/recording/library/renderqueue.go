@@ -59,6 +59,9 @@ func (q *renderQueue) run(ctx context.Context) error {
 			if time.Now().Before(q.delays[e.ID].until) {
 				continue
 			}
+			if node, err := selectProcessor(ctx, &q.cfg, e.Room); err != nil || node != q.cfg.Node {
+				continue
+			}
 			if err := q.attempt(ctx, e.ID); err != nil && ctx.Err() == nil && !errors.Is(err, admin.ErrNotFound) {
 				if q.delays[e.ID].length == 0 {
 					q.cfg.Log.Warn("video of a recording postponed", "recording", e.Recording, "err", err)

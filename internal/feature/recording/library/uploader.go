@@ -30,6 +30,8 @@ func (u uploader) move(ctx context.Context, d catalog.Directory) error {
 		if needed, err := u.isNeededOnDisk(ctx, d); needed || err != nil {
 			return err
 		}
+	} else if allowed, err := u.cfg.Pins.AllowsBucket(ctx, d.Room); !allowed {
+		return err
 	}
 	if err := u.upload(ctx, d); err != nil || !d.InBucket {
 		return err

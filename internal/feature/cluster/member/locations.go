@@ -1,0 +1,124 @@
+package member
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/gossip"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/node"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/placement"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/redundancy"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
+	"github.com/sotto-edge/sotto/internal/run"
+)
+
+// locationRules applies cluster.require_zones and the organizations' regions to replication.
+type locationRules struct {
+	members *gossip.Members
+	zones   placement.ZoneRule
+	pins    *residency.Pins // may be nil
+}
+
+func newLocationRules(m *Member) locationRules {
+	rules := locationRules{members: m.Members}
+	if r := m.routing; r != nil {
+		rules.zones, rules.pins = placement.ZoneRule(r.cfg.Settings.Cluster.RequireZones), r.Pins
+	}
+	return rules
+}
+
+func (l locationRules) acceptStandby(room string, n node.Info) bool {
+	return l.zones.AllowsStandby(l.members.Self(), n) && l.pins.AllowsNode(room, n)
+}
+
+// acceptWitness takes nil for the database. A witness holds no content, so any region will do.
+func (l locationRules) acceptWitness(standby node.Info, witness *node.Info) bool {
+	if witness == nil {
+		witness = new(node.Info)
+	}
+	return l.zones.AllowsWitness(l.members.Self(), standby, *witness)
+}
+
+// blocksDrain reports whether this node is draining and only a pin keeps a meeting from moving.
+func (l locationRules) blocksDrain(room string) bool {
+	if l.pins == nil || l.members.Self().State != node.Draining {
+		return false
+	}
+	members := l.members.List()
+	return slices.ContainsFunc(members, node.Info.Eligible) &&
+		!slices.ContainsFunc(members, func(n node.Info) bool { return n.Eligible() && l.pins.AllowsNode(room, n) })
+}
+
+// listUnmet describes the rules that leave meetings without a node or a hot standby.
+func (l locationRules) listUnmet() (unmet []string) {
+	members := l.members.List()
+	check := func(rule, region string) {
+		lacking := map[string][]string{} // owners by the role that they lack
+		for _, owner := range placement.InRegion(members, region) {
+			if owner.Eligible() {
+				role := l.zones.FindMissingRole(owner, members, region)
+				lacking[role] = append(lacking[role], string(owner.ID))
+			}
+		}
+		if len(lacking) == 0 && region != "" {
+			unmet = append(unmet, rule+" leaves no node for meetings")
+		}
+		for _, role := range []string{"standby", "witness"} {
+			if owners := lacking[role]; len(owners) > 0 {
+				unmet = append(unmet, fmt.Sprintf("%s leaves no %s for the meetings of %s", rule, role, strings.Join(owners, ", ")))
+			}
+		}
+	}
+	if l.zones != "" {
+		check("cluster.require_zones", "")
+	}
+	for _, region := range slices.Compact(slices.Sorted(maps.Values(l.pins.List()))) {
+		check("the pin to the region "+region, region)
+	}
+	return unmet
+}
+
+// qualifyVerdict withdraws a verdict of assessRedundancy that the rules make untrue.
+func (l locationRules) qualifyVerdict(redundant bool, explanation string) (bool, string) {
+	if unmet := l.listUnmet(); redundant && len(unmet) > 0 {
+		return false, strings.Join(unmet, "; ")
+	}
+	return redundant, explanation
+}
+
+// newCheck returns the check for unmet rules, and for recordings that a pin keeps from the bucket.
+func (l locationRules) newCheck(settings config.Config) redundancy.Check {
+	return func(_ context.Context, r *redundancy.Report) {
+		for _, found := range l.listUnmet() {
+			r.AddSinglePoint(redundancy.Zone, found, "start or add a node with the missing cluster.zone or cluster.region (docs/sites.md)")
+		}
+		for _, region := range l.pins.List() {
+			if settings.Recording.Bucket != "" && region != settings.Cluster.StorageRegion {
+				r.AddSinglePoint(redundancy.Recordings, "recordings that are pinned to the region "+region+" stay on their node", "use a bucket in that region, and set cluster.storage_region")
+			}
+		}
+	}
+}
+
+// confinedMeeting is a meeting that a drain reports as immovable if it has nowhere to go.
+type confinedMeeting struct {
+	replicatedMeeting
+	rules locationRules
+}
+
+// Movable implements replica.Meeting.
+func (m confinedMeeting) Movable() bool { return m.Meeting.Movable() && !m.rules.blocksDrain(m.Room()) }
+
+// evictWhile disconnects the clients of a service whenever a condition holds, until the context ends.
+func (s *LocalService) evictWhile(ctx context.Context, condition func() bool) error {
+	for run.Sleep(ctx, probeInterval) {
+		if s.excluded.Store(condition()); s.excluded.Load() {
+			s.evictClients()
+		}
+	}
+	return nil
+}
