@@ -10,13 +10,13 @@ import { readDomain } from './names';
 import { ViewTabs, administrators, announceSaved } from './parts';
 import { t } from './policies.text';
 
-type Policy = Required<Identity['Policy']>;
+type Policy = Required<Omit<Identity['Policy'], 'region'>>;
 
 const secondsPerHour = 3600;
 
 async function loadPolicy(): Promise<Policy> {
   const policy = await api.get('/v1/policies/{domain}', { path: { domain: await readDomain() } });
-  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', region: '', ...policy };
+  return { inactiveDays: 0, minimumEncryption: 'off', supportAccess: 'off', ...policy };
 }
 
 /** Saves only the members that were changed here, because several cards edit one policy. */
