@@ -52,7 +52,7 @@ const departureMemory = 5 * time.Second
 // transfers tracks the rooms that are arriving at this node or leaving it. The Service's lock
 // guards it.
 type transfers struct {
-	startCheck StartCheck // may be nil; constant
+	organizations *Organizations // may be nil; constant
 
 	cluster   Cluster                  // nil on a single node
 	creating  map[string]chan struct{} // closed when the creation has succeeded or failed
@@ -107,7 +107,7 @@ func createRoom(ctx context.Context, s *Service, id string) (*room, *wire.Error)
 		delete(s.transfers.creating, id)
 	}()
 	cluster, since := currentCluster(s), time.Now()
-	organization, err := s.transfers.checkStart(ctx, s.cfg.findRooms(), id)
+	organization, err := s.transfers.organizations.admitMeeting(ctx, id)
 	if err != nil {
 		return nil, s.public(err, "check the room's region")
 	}

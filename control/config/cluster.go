@@ -15,7 +15,7 @@ type Cluster struct {
 	Zone        string `toml:"zone" doc:"Failure domain of this node, such as a rack or an availability zone. A meeting's standby is chosen in another zone if possible."`
 	WitnessOnly bool   `toml:"witness_only" doc:"Only act as the witness of failovers, so that two nodes can have a third vote. The node serves no meetings, opens no public port and needs no database."`
 	Placement   string `toml:"placement" doc:"Where a meeting starts: \"load\" selects the least loaded node in the region of the node that its first participant reaches, and \"entry\" selects that node itself while it has capacity."`
-	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 7.5 times as long. Raise it for a cluster that spans continents."`
+	MaxRTTMs    int    `toml:"max_rtt_ms" doc:"Longest round-trip time between two nodes, in milliseconds. Gossip reports a failed node after about 12 times as long. Raise it for a cluster that spans continents."`
 
 	CascadeThreshold int `toml:"cascade_threshold" doc:"Participants of one meeting on one node from which further ones are served by other nodes. Participants who connect in another region, or to a full node, are served elsewhere regardless. 0 keeps every meeting on one node."`
 

@@ -20,7 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/access"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
-	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/identity/identitylink"
 	"github.com/sotto-edge/sotto/internal/feature/meetings"
 	"github.com/sotto-edge/sotto/internal/feature/messaging"
@@ -135,7 +134,6 @@ type appliance struct {
 	identity  *identitylink.Link // nil: no identity service
 	kms       *relay.Relay       // nil: no KMS
 	kmsAdmin  http.Handler       // nil: no local KMS
-	pins      *residency.Pins    // nil: no identity service
 	access    *access.Grants
 	routing   *member.Routing // nil on a single node
 	turn      *turnserver.Server

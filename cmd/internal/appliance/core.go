@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/datadir"
 	"github.com/sotto-edge/sotto/internal/feature/cluster/member"
+	"github.com/sotto-edge/sotto/internal/feature/cluster/residency"
 	"github.com/sotto-edge/sotto/internal/feature/operations"
 	"github.com/sotto-edge/sotto/internal/httpserver"
 	"github.com/sotto-edge/sotto/internal/id"
@@ -35,6 +36,7 @@ type core struct {
 	roomIDs    *id.Rooms
 	rooms      *signaling.Rooms
 	events     *operations.Events
+	pins       *residency.Pins // nil: no identity service
 }
 
 // openCore opens the HTTPS port, the secrets, the database and the activity log.

@@ -62,12 +62,12 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 		a.identity.Mount(a.mux)
 		defer func() { a.mux.Handle(scim.Prefix+"/", a.identity.SCIM) }() // JoinCluster replaces it
 		a.closers.Add(a.identity.Close)
-		a.pins = residency.New(residency.Config{
+		a.core.pins = residency.New(residency.Config{
 			Policies: a.identity.Follower, Organization: a.cfg.Identity.Domain, Region: a.cfg.Cluster.Region, StorageRegion: a.cfg.Cluster.StorageRegion,
 		})
-		obs.Expose(a.metrics, "sotto_region", func() (residency.Stats, error) { return a.pins.Stats(), nil })
+		obs.Expose(a.metrics, "sotto_region", func() (residency.Stats, error) { return a.core.pins.Stats(), nil })
 	}
-	if a.kms, err = newKMSRelay(a.cfg.KMS, a.dir, a.pins, a.log); err != nil {
+	if a.kms, err = newKMSRelay(a.cfg.KMS, a.dir, a.core.pins, a.log); err != nil {
 		return err
 	}
 	if a.kms != nil {
@@ -89,7 +89,7 @@ func (a *appliance) openServiceLinks(ctx context.Context) (err error) {
 		a.identity.JoinCluster(peers, a.services.NewProbe("identity"))
 	}
 	if a.kms != nil {
-		own := peers.ShareKMS(a.kms, a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), a.services.NewProbe("kms"), a.pins)
+		own := peers.ShareKMS(a.kms, a.cfg.KMS.Domain, dialLocalKMS(a.cfg.KMS, a.dir), a.services.NewProbe("kms"), a.core.pins)
 		a.kmsAdmin = peers.ShareHandler("kms", own, a.kmsAdmin)
 	}
 	a.add(peers.Parts)
@@ -110,7 +110,7 @@ func (a *appliance) openMeetings(context.Context) (err error) {
 		HTTPS: a.https.mux, PublicHTTPSPort: a.https.publicPort, Certificate: a.https.cert, Public: public, Sockets: &a.opts.Process.Sockets,
 		Grants: a.access, ICE: a.turn, Events: c.events, Activity: c.events.Activity, Log: a.log, Metrics: a.metrics,
 	}
-	routing := member.RoutingConfig{Settings: a.cfg, Pins: a.pins, Database: c.database, Rooms: c.rooms, RoomIDs: c.roomIDs, Tokens: c.tokens}
+	routing := member.RoutingConfig{Settings: a.cfg, Pins: a.core.pins, Database: c.database, Rooms: c.rooms, RoomIDs: c.roomIDs, Tokens: c.tokens}
 	if a.identity != nil {
 		cfg.Accounts, routing.Accounts = a.identity.Accounts, a.identity.Follower
 	}
@@ -127,7 +127,7 @@ func (a *appliance) openMeetings(context.Context) (err error) {
 		return err
 	}
 	node.SFU = a.meetings.Node
-	a.pins.Attach(a.meetings.Service)
+	a.core.pins.Attach(a.meetings.Service)
 	a.add(a.meetings.Parts)
 
 	if err := a.openTURN(); err != nil {
@@ -172,7 +172,7 @@ func (a *appliance) openMessaging(context.Context) (err error) {
 	if a.messaging, err = messaging.Open(messaging.Config{
 		Settings: a.cfg, DataDir: a.dir, Seed: c.seed, Store: c.store, Database: c.database, Grants: a.access,
 		Accounts: a.identity.Follower, IdentityClient: a.identity.Feed, Replays: a.identity.Replays, OnSignOut: a.identity.OnSignOut,
-		KMS: a.kms, Pins: a.pins, Services: a.services, Cluster: a.cluster, Public: a.mux,
+		KMS: a.kms, Pins: a.core.pins, Services: a.services, Cluster: a.cluster, Public: a.mux,
 		Activity: c.events.Activity, Usage: c.events.Usage, SendWebhook: c.events.SendWebhook, Log: a.log, Metrics: a.metrics,
 	}); err != nil {
 		return err

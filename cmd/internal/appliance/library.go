@@ -24,7 +24,7 @@ func (a *appliance) openLibrary() (err error) {
 	cfg := library.Config{
 		Keep: time.Duration(settings.KeepDays) * 24 * time.Hour, Database: a.core.database, Renderer: a.renderer, Executable: run.Executable(),
 		Accounts: library.LoggedAccounts{Log: log, IsUnderHold: retention.IsUserHeld},
-		Audit:    library.NewAudit(log), Log: a.log, Metrics: a.metrics, Credentials: a.meetings.Credentials, Pins: a.pins,
+		Audit:    library.NewAudit(log), Log: a.log, Metrics: a.metrics, Credentials: a.meetings.Credentials, Pins: a.core.pins,
 	}
 	if a.meetings.Recorder != nil {
 		cfg.Directory, cfg.Available = datadir.Recordings(a.dir, settings.Directory), a.meetings.Recorder.Available

@@ -32,7 +32,7 @@ func openRecordingConnector(a *appliance, node recording.Node) (signaling.Connec
 	if a.routing != nil {
 		cfg.Peers = func() (peers []http.RoundTripper) {
 			for _, peer := range a.routing.ListConnected() {
-				if n, _ := a.routing.Members.Get(peer); a.pins.AllowsConnector(n) {
+				if n, _ := a.routing.Members.Get(peer); a.core.pins.AllowsConnector(n) {
 					peers = append(peers, member.NewPeerTransport(a.cluster, peer))
 				}
 			}

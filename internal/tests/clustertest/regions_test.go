@@ -75,9 +75,10 @@ func (m *meeting) readStandby(owner *lab.Node) string {
 
 func awaitSubstring(t *testing.T, want string, read func() string) {
 	t.Helper()
+	pace := time.Tick(time.Second) // requests are rate-limited
 	must.Eventually(t, func() error {
 		if got := read(); !strings.Contains(got, want) {
-			time.Sleep(time.Second) // requests are rate-limited
+			<-pace
 			return fmt.Errorf("got %q, want %q", got, want)
 		}
 		return nil

@@ -69,7 +69,7 @@ func (a *Admin) ClusterStatus() admin.ClusterStatus {
 	}
 	status.Redundant, status.Redundancy = assessRedundancy(nodes, database)
 	if a.Member != nil {
-		status.Redundant, status.Redundancy = newLocationRules(a.Member).qualifyVerdict(status.Redundant, status.Redundancy)
+		status.Redundant, status.Redundancy = a.Member.rules.qualifyVerdict(status.Redundant, status.Redundancy)
 	}
 	for _, n := range nodes {
 		status.Nodes = append(status.Nodes, describeNode(n, name))

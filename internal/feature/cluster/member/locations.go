@@ -23,14 +23,6 @@ type locationRules struct {
 	pins    *residency.Pins // may be nil
 }
 
-func newLocationRules(m *Member) locationRules {
-	rules := locationRules{members: m.Members}
-	if r := m.routing; r != nil {
-		rules.zones, rules.pins = placement.ZoneRule(r.cfg.Settings.Cluster.RequireZones), r.Pins
-	}
-	return rules
-}
-
 func (l locationRules) acceptStandby(room string, n node.Info) bool {
 	return l.zones.AllowsStandby(l.members.Self(), n) && l.pins.AllowsNode(room, n)
 }
@@ -55,6 +47,9 @@ func (l locationRules) blocksDrain(room string) bool {
 
 // listUnmet describes the rules that leave meetings without a node or a hot standby.
 func (l locationRules) listUnmet() (unmet []string) {
+	if l.zones == "" && l.pins == nil {
+		return nil
+	}
 	members := l.members.List()
 	check := func(rule, region string) {
 		lacking := map[string][]string{} // owners by the role that they lack

@@ -37,7 +37,7 @@ type replication struct {
 // Replicate prepares to replicate the meetings of the plane and to hold copies for other nodes. Both
 // arguments are nil on a witness-only node. Nothing is dialed or accepted until [Member.Start].
 func (m *Member) Replicate(plane *MediaPlane, events *activity.Log) (err error) {
-	r := &replication{routing: m.routing, rules: newLocationRules(m)}
+	r := &replication{routing: m.routing, rules: m.rules}
 	r.manager, err = replica.New(replica.Config{
 		Members: m.Members, Listener: m.Links.Listen(replica.Protocol), Import: r.importCopy, Log: m.log,
 		Database: m.witness, AllowStandby: r.rules.acceptStandby, AcceptWitness: r.rules.acceptWitness,

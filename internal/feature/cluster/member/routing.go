@@ -89,6 +89,7 @@ func (m *Member) OpenRouting(cfg RoutingConfig) *Routing {
 	obs.Expose(m.metrics, "sotto_cluster_proxy", func() (proxy.Stats, error) { return r.Proxy.Stats(), nil })
 	m.exchangeTicketKeys(r)
 	m.routing = r
+	m.rules = locationRules{m.Members, placement.ZoneRule(cfg.Settings.Cluster.RequireZones), cfg.Pins}
 	return r
 }
 

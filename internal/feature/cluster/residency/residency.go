@@ -47,8 +47,8 @@ type Stats struct {
 
 // Pins decides where an organization's data may be. A nil *Pins allows everything.
 type Pins struct {
-	cfg      Config
-	meetings *signaling.Service
+	cfg           Config
+	organizations signaling.Organizations
 
 	refusals, withheld atomic.Int64
 }
@@ -62,14 +62,14 @@ func (p *Pins) Attach(meetings *signaling.Service) {
 	if p == nil {
 		return
 	}
-	p.meetings = meetings
-	signaling.SetStartCheck(meetings, func(ctx context.Context, findOrganization func() (string, error)) error {
+	p.organizations.Attach(meetings)
+	p.organizations.CheckStart = func(ctx context.Context, findOrganization func() (string, error)) error {
 		region, err := p.findRegion(ctx, findOrganization)
 		if err == nil && !Contains(region, p.cfg.Region) {
 			return p.Refuse(region, "this server is not in it")
 		}
 		return err
-	})
+	}
 }
 
 // Contains reports whether a pin, which is empty for none, allows a location.
@@ -200,7 +200,7 @@ func (p *Pins) Excludes(organization string) bool {
 
 // FindRoomRegion returns the region of a room's organization, or "" if it is not pinned.
 func (p *Pins) FindRoomRegion(ctx context.Context, room string) (string, error) {
-	return p.findRegion(ctx, func() (string, error) { return signaling.RoomOrganization(ctx, p.meetings, room) })
+	return p.findRegion(ctx, func() (string, error) { return p.organizations.FindForRoom(ctx, room) })
 }
 
 // AllowsNode reports whether a node may take part in a meeting that this node owns. It does not block.
@@ -209,7 +209,7 @@ func (p *Pins) AllowsNode(room string, n node.Info) bool {
 		return true
 	}
 	policies, _ := p.cfg.Policies.WatchPolicies()
-	organization, known := signaling.MeetingOrganization(p.meetings, room)
+	organization, known := p.organizations.GetForMeeting(room)
 	if policies == nil || !known && len(p.List()) > 0 {
 		return n.Region == p.cfg.Region
 	}
